@@ -181,7 +181,11 @@ func (c contest) fulfilsSOS() bool {
 // challenger's than the user can have travelled between the two.
 func (c contest) leaderOutOfReach() bool {
 	d, l := c.challenger, c.leader
-	if reliable := d.known() && l.known() && !rough(&d.fix) && d.jump == nil; !reliable {
+	if !d.known() || !l.known() {
+		return false
+	}
+	// A rough fix or an unconfirmed jump may be far from where the challenger is.
+	if rough(&d.fix) || d.jump != nil {
 		return false
 	}
 	if hasMoved := l.Is(carried) || l.departure() != 0; hasMoved {
@@ -250,14 +254,31 @@ func continuesJourney(d, leader device, s *step) bool {
 // of an absent leader. A phone that was switched off may have been with the leader all the time.
 func (c contest) returnsAtNewSpot() bool {
 	d := c.challenger
-	// The spot of a user's only device is not restored when another one begins a session.
-	mayHaveMoved := !c.from.known() && c.hasGoodFix() && d.Is(carried) && !c.SOS
-	movedInSilence := c.woke && (c.away || mayHaveMoved) && d.last > c.leader.vouched
+	wokeAfterLeader := c.woke && d.last > c.leader.vouched
+	if !wokeAfterLeader {
+		return false
+	}
+	if !c.away && !c.mayHaveMovedUnseen() {
+		return false
+	}
 	// A device that has never moved may be a laptop at home with a stray fix. That is accepted only in
 	// place of a device that the user has chosen and then closed, and not during an SOS.
 	replacesChoice := c.leader.Is(chosen) && !c.SOS
 	mayBeWithUser := !d.Is(behind) && (d.Is(carried) || replacesChoice)
-	return movedInSilence && mayBeWithUser && c.absent(c.leader)
+	return mayBeWithUser && c.absent(c.leader)
+}
+
+// mayHaveMovedUnseen reports whether a carried challenger has a good fix, and no earlier spot to compare it
+// with. The spot of a user's only device is not restored when another one begins a session.
+func (c contest) mayHaveMovedUnseen() bool {
+	if c.from.known() {
+		return false
+	}
+	// Helpers must not be sent elsewhere on an assumption.
+	if c.SOS {
+		return false
+	}
+	return c.hasGoodFix() && c.challenger.Is(carried)
 }
 
 // leaderLocated returns when the leader last showed that it was not with the challenger.
@@ -287,8 +308,12 @@ func (c contest) rejoins() bool {
 	}
 	gap, stride := geo.Distance(here.at, c.leader.where().at), geo.Distance(here.at, c.from.at)
 	// Nor is a stray fix of a carried device likely to end near a distant leader.
-	comesFromAfar := c.away && c.challenger.Is(carried) && gap < unreported && stride > BeyondStray+gap
-	return comesFromAfar || c.moved && gap < stride
+	carriedAway := c.away && c.challenger.Is(carried)
+	comesFromAfar := gap < unreported && stride > BeyondStray+gap
+	if carriedAway && comesFromAfar {
+		return true
+	}
+	return c.moved && gap < stride
 }
 
 // stayedBehind reports whether the user has evidently gone elsewhere without the challenger (P4).
@@ -300,8 +325,16 @@ func (c contest) stayedBehind() bool {
 	if !apart || !leaderLeftLater {
 		return false
 	}
-	// The challenger may have come along since this report, or be doing so now.
-	if d.vouched < l.taken() || c.continuesJourney() || c.roughlyAtLeader() || c.returnsAtNewSpot() {
+	// The challenger may have come along since this report.
+	if d.vouched < l.taken() {
+		return false
+	}
+	// It may be coming along now.
+	if c.continuesJourney() || c.roughlyAtLeader() {
+		return false
+	}
+	// It may have come along while it was switched off.
+	if c.returnsAtNewSpot() {
 		return false
 	}
 	// The leader may be the one that is wrong.

@@ -153,7 +153,11 @@ var rules = []rule{
 	// Two devices on one journey report at different times, and the later fix is further along.
 	{"travels-ahead", elsewhere, challengerLeads, func(c contest) bool {
 		ahead := c.continuesJourney() || c.challenger.lastMoved() > c.leaderLocated()
-		return c.travelsWithUser() && ahead && c.leaderLags() || c.returnsAtNewSpot()
+		if c.travelsWithUser() && ahead && c.leaderLags() {
+			return true
+		}
+		// A phone that was switched off has reported nothing of the journey but its end.
+		return c.returnsAtNewSpot()
 	}},
 	// Two moving devices would otherwise alternate.
 	{"leader-moving", elsewhere, leaderStays, func(c contest) bool {
@@ -172,10 +176,13 @@ var rules = []rule{
 	}},
 	// Devices do not move by themselves, so the user is with the one that moved last (P4).
 	{"departed-last", elsewhere, challengerLeads, func(c contest) bool {
-		// A still is weaker evidence than the new spot of a device that is still connected.
 		l := c.leader
-		justLocated := !c.fixed && l.Conn != 0 && l.Is(hasMoved) && c.Now-l.anchor.ts < movingFor
-		return c.departedLast() && !justLocated
+		justLocated := l.Is(hasMoved) && c.Now-l.anchor.ts < movingFor
+		// A still is weaker evidence than the new spot of a device that is still connected.
+		if isStill := !c.fixed; isStill && l.Conn != 0 && justLocated {
+			return false
+		}
+		return c.departedLast()
 	}},
 	// A move is dated by its start, which may be earlier than the position that was set by hand.
 	{"manual-leader", elsewhere, challengerLeads, func(c contest) bool {
@@ -192,11 +199,17 @@ var rules = []rule{
 	// The leader took over while the user's usual device was silent, and is now gone itself.
 	{"usual-device-returns", elsewhere, challengerLeads, func(c contest) bool {
 		d, l := c.challenger, c.leader
-		returns := c.woke && l.departure() == 0
+		if !d.Is(guiding) || !c.absent(l) {
+			return false
+		}
+		// Nothing shows that the user has carried the leader.
+		if c.woke && l.departure() == 0 {
+			return true
+		}
 		// An unconfirmed move of the leader counts only against a device that it is known to have left.
 		unconfirmed := l.leaving != 0 && l.departed == 0
 		locatedSince := min(d.since, d.anchor.ts) > l.vouched
-		return d.Is(guiding) && c.absent(l) && (returns || unconfirmed && locatedSince)
+		return unconfirmed && locatedSince
 	}},
 	// The leader's last fix may be a stray one that it will never correct, and the challenger is still at its previous spot.
 	{"leader-strayed", elsewhere, challengerLeads, func(c contest) bool {
