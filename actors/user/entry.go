@@ -57,9 +57,11 @@ func (t *turn) announce() {
 	}
 }
 
+func (t *turn) announceDue() presence.Millis { return t.extra.announceAt }
+
 // announceNow reads the friendships for the public id, if it is time.
 func (t *turn) announceNow() {
-	if x := t.extra; x != nil && x.announceAt != 0 && t.now >= x.announceAt {
+	if x := t.extra; x.announceAt != 0 && t.now >= x.announceAt {
 		x.announceAt = 0
 		t.sync()
 	}

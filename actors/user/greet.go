@@ -109,10 +109,12 @@ func (t *turn) answered(id presence.UserID) {
 	}
 }
 
+func (t *turn) greetingsDue() presence.Millis { return t.extra.greetAt }
+
 // repeatGreetings looks up the homes of the friends who have not answered, if that is due.
 func (t *turn) repeatGreetings() {
 	x := t.extra
-	if x == nil || x.greetAt == 0 || t.now < x.greetAt {
+	if x.greetAt == 0 || t.now < x.greetAt {
 		return
 	}
 	x.greetAt, x.repeats = 0, min(x.repeats+1, maxGreetingBackoff)

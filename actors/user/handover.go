@@ -170,8 +170,10 @@ func (t *turn) onOffer(m *actors.Offer) {
 	}
 }
 
+func (t *turn) offerDue() presence.Millis { return t.extra.offerEndsAt() }
+
 func (t *turn) expireOffer() {
-	if x := t.extra; x != nil && t.now >= x.offerEndsAt() {
+	if x := t.extra; t.now >= x.offerEndsAt() {
 		x.offerEnds = 0
 	}
 }

@@ -64,6 +64,13 @@ func (s *State) notShared(f *friend) *actors.Told {
 	return told
 }
 
+func (t *turn) gracesDue() (next presence.Millis) {
+	for _, end := range t.extra.graces {
+		next = sooner(next, end)
+	}
+	return next
+}
+
 // endGraces announces the ends that are due.
 func (t *turn) endGraces() {
 	x := t.extra

@@ -81,8 +81,10 @@ func (t *turn) endRadiusLater() {
 	}
 }
 
+func (t *turn) radiusDue() presence.Millis { return t.extra.radiusUntil }
+
 func (t *turn) tickRadius() {
-	if x := t.extra; x != nil && x.radiusUntil != 0 && t.now >= x.radiusUntil {
+	if x := t.extra; x.radiusUntil != 0 && t.now >= x.radiusUntil {
 		if t.conns == 0 && t.now >= t.quit { // the grace period has been extended
 			x.radiusUntil = t.quitAt()
 			return

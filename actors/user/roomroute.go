@@ -198,24 +198,32 @@ func (t *turn) refuseQueue(in *inRoom, why actors.Refusal) {
 	in.queue = nil
 }
 
-// checkRooms does what is due for the user's rooms, and sets the timer for the rest.
+func (t *turn) roomsDue() (next presence.Millis) {
+	if c := t.extra.calls; c != nil {
+		next = c.resumeAt
+		if c.seats != nil {
+			next = sooner(next, c.seats.at)
+		}
+	}
+	for i := range t.extra.rooms {
+		next = sooner(next, t.extra.rooms[i].checkAt)
+	}
+	return next
+}
+
+// checkRooms does what is due for the user's rooms.
 func (t *turn) checkRooms() {
 	x := t.extra
-	if x == nil {
-		return
-	}
 	if c := x.calls; c != nil {
 		if c.resumeAt != 0 && t.now >= c.resumeAt {
 			c.resumeAt = 0
 			t.resumeRooms()
 		}
-		t.wakeBy(c.resumeAt)
 		t.checkSeats(c)
 	}
 	for i := len(x.rooms) - 1; i >= 0; i-- {
 		switch in := &x.rooms[i]; {
 		case in.checkAt == 0 || t.now < in.checkAt:
-			t.wakeBy(in.checkAt)
 		case in.left && t.unavailable(in):
 			t.finishLeaving(in)
 		default:

@@ -30,13 +30,10 @@ func (t *turn) awaitSeat(room presence.RoomKey) {
 
 // checkSeats asks the store for the seats, if it is time and a device still wants them.
 func (t *turn) checkSeats(c *roomCalls) {
-	switch {
-	case c.seats == nil:
+	if c.seats == nil || t.now < c.seats.at {
 		return
-	case t.now < c.seats.at:
-		t.wakeBy(c.seats.at)
-		return
-	case t.conns > 0 || t.marked(tracked):
+	}
+	if t.conns > 0 || t.marked(tracked) {
 		for _, room := range c.seats.rooms {
 			t.out.Call(actors.ResumeStays{User: t.id, Room: room})
 		}

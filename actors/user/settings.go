@@ -113,11 +113,15 @@ func (t *turn) endShare(id presence.UserID) {
 	}
 }
 
+func (t *turn) sharesDue() (next presence.Millis) {
+	for _, end := range t.extra.ends {
+		next = sooner(next, end.share.Until)
+	}
+	return next
+}
+
 // endShares does what the shares that end now bring (U12).
 func (t *turn) endShares() {
-	if t.extra == nil {
-		return
-	}
 	for _, end := range slices.Clone(t.extra.ends) {
 		if t.now < end.share.Until {
 			continue

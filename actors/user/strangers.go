@@ -160,6 +160,15 @@ func (t *turn) partFromStrangers() {
 	t.notifyAll(presence.Notice{Kind: presence.Looked, Lookout: &presence.Lookout{MinPeople: t.cfg.Strangers.MinPeople, Side: t.cfg.Strangers.Side()}})
 }
 
+func (t *turn) strangersDue() (next presence.Millis) {
+	if d := t.meets(); d != nil {
+		for _, at := range [...]presence.Millis{d.Until, d.appears, d.looks, d.awaits} {
+			next = sooner(next, at)
+		}
+	}
+	return next
+}
+
 // tickStrangers does what is due.
 func (t *turn) tickStrangers() {
 	d := t.meets()

@@ -307,6 +307,8 @@ func (t *turn) retryLater() {
 	t.wakeBy(x.retryAt)
 }
 
+func (t *turn) retryDue() presence.Millis { return t.extra.retryAt }
+
 func (t *turn) retryStore() {
 	x := t.extra
 	if x == nil || x.retryAt == 0 || t.now < x.retryAt {

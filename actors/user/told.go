@@ -191,16 +191,31 @@ func (t *turn) parted(m *actors.Told) bool {
 	return false
 }
 
+func (t *turn) partingsDue() (next presence.Millis) {
+	for _, p := range t.extra.recentPartings() {
+		next = sooner(next, p.until)
+	}
+	return next
+}
+
 // forgetPartings drops those from so long ago that nothing is under way any more.
 func (t *turn) forgetPartings() {
-	if x := t.extra; x != nil {
-		if left := slices.DeleteFunc(x.recentPartings(), func(p parting) bool { return t.now >= p.until }); len(left) > 0 {
-			*x.partings = left
-		} else {
-			x.partings = nil
-		}
-		t.slim()
+	x := t.extra
+	if left := slices.DeleteFunc(x.recentPartings(), func(p parting) bool { return t.now >= p.until }); len(left) > 0 {
+		*x.partings = left
+	} else {
+		x.partings = nil
 	}
+	t.slim()
+}
+
+func (t *turn) friendsDue() (next presence.Millis) {
+	for i := range t.active {
+		if t.active[i].has(near | published) {
+			next = sooner(next, t.staleAt(&t.active[i].slot))
+		}
+	}
+	return next
 }
 
 // expireFriends takes those out of the view who have not reported for too long.

@@ -49,11 +49,15 @@ func (t *turn) greetAfterLoss(f *friend) {
 	}
 }
 
+func (t *turn) silenceDue() (next presence.Millis) {
+	for _, g := range t.extra.unanswered {
+		next = sooner(next, g.deadline)
+	}
+	return next
+}
+
 // withdrawSilent withdraws the positions of the friends whose answers are overdue. The greetings go on.
 func (t *turn) withdrawSilent() {
-	if t.extra == nil {
-		return
-	}
 	for i := range t.extra.unanswered {
 		g := &t.extra.unanswered[i]
 		if g.deadline == 0 || t.now < g.deadline {

@@ -231,6 +231,8 @@ func (t *turn) allAnswered() bool {
 	return t.ready && x.syncing == nil && len(x.unanswered) == 0 && !(x.unfound && t.resuming()) && !t.greetingsCrossed()
 }
 
+func (t *turn) settleDue() presence.Millis { return t.extra.settleBy }
+
 // settle ends the wait of the first view, if all have answered or time is up.
 func (t *turn) settle() {
 	x := t.extra
