@@ -19,11 +19,9 @@ type AskPosition struct {
 type OwnPosition struct {
 	Fix, Cell *presence.Position // for `exact` and `area`; nil = none that friends may know
 	Shares    presence.ShareRev
-	// Deprecated: Deferred is not set.
-	Deferred presence.Millis
-	Trusted  bool // Fix is current, precise and confirmed
-	Loading  bool // a better answer may follow shortly
-	Outdated bool // the session has had no fix, so friends may have seen a later one in an earlier session
+	Trusted   bool // Fix is current, precise and confirmed
+	Loading   bool // a better answer may follow shortly
+	Outdated  bool // the session has had no fix, so friends may have seen a later one in an earlier session
 }
 
 // Closing says that the node is about to stop its actors, so that pending arrivals and departures are stored.

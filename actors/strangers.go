@@ -151,9 +151,7 @@ type Surrounding struct {
 // Crowd is the people in one privacy cell and pool at a tick. In a CrowdShown it may be a part
 // of them, or of their changes. It is never changed.
 type Crowd struct {
-	At geo.Point // the centre
-	// Deprecated: Since is not used.
-	Since  int64             `cbor:",omitempty"`
+	At     geo.Point         // the centre
 	People []Passer          // in order of Place
 	Pool   string            `cbor:",omitempty"`
 	Gone   []presence.UserID `cbor:",omitempty"` // who have left or changed; People has the latter too

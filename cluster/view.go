@@ -21,8 +21,6 @@ type Member struct {
 	Public   string // http(s)://…, where clients reach it
 	CellM    int    // see Config
 
-	// Deprecated: Legacy is always false.
-	Legacy bool
 	// Outdated is true if it runs an earlier release, which would mishandle some features.
 	Outdated bool
 

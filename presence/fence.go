@@ -72,11 +72,6 @@ type Fence struct {
 	SeenAt geo.Point // the last fix given to Observe, which must not confirm itself
 	SeenTS Millis
 
-	// Deprecated: Doubts and SavedDoubts are not used.
-	Doubts, SavedDoubts uint8
-	// Deprecated: Sure is not used.
-	Sure bool
-
 	GapShares ShareRev // the value of Shares at Watchlist.GapFrom
 	Assumed   bool     // Shares has advanced since the last report
 	Reported  ShareRev // its value at that report, if so

@@ -12,22 +12,10 @@ type Stop struct {
 	Last Millis
 	Best float32 // its accuracy in metres
 
-	// Deprecated: Weight is not used.
-	Weight float32
-	// Deprecated: Fixes is not used.
-	Fixes uint8
-	// Deprecated: Since is not used.
-	Since Millis
-	// Deprecated: Due is not used.
-	Due Millis
-	// Deprecated: Speed is not used.
-	Speed float32
-	// Deprecated: these are not used.
-	Suspect, Unvouched, Sparse, Jumped, Coarse, Settled bool
 }
 
-// Format prints only the number of fixes. No verb prints the position.
-func (s Stop) Format(f fmt.State, _ rune) { _, _ = fmt.Fprintf(f, "stop(fixes=%d)", s.Fixes) }
+// Format prints s without its position, whatever the verb.
+func (s Stop) Format(f fmt.State, _ rune) { _, _ = fmt.Fprintf(f, "stop(last=%d)", s.Last) }
 
 // Region is what a tracking app says of the regions that it monitors itself.
 type Region uint8

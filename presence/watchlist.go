@@ -66,8 +66,6 @@ type Observation struct {
 	Before Millis // the last fix on the previous side
 	Quiet  bool   // the first side of a place is no event
 	Stays  bool   // the side has not changed; with Quiet, it is known only up to TS, which may be earlier than stored
-	// Deprecated: Doubts is not used.
-	Doubts uint8
 	// Pending and Due are those of the Fence, if Stays is set.
 	Pending, Due Millis
 	// Covered is set if the user crossed a smaller place at the same time, so this one causes no notification.

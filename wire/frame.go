@@ -30,11 +30,6 @@ const (
 	typeCount
 )
 
-// Types is the number of types up to Pong.
-//
-// Deprecated: a constant cannot grow without breaking callers. Use TypeCount.
-const Types = Pong + 1
-
 // TypeCount returns the number of types, including NoType.
 func TypeCount() Type { return typeCount }
 

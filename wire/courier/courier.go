@@ -47,8 +47,6 @@ type Config struct {
 	// Placed lists the kinds that have a Placer. In a value of Types, an actors.Address of such
 	// a kind arrives without a node. Any other must be of the sending or the receiving node.
 	Placed []actors.Kind
-	// Deprecated: Outdated is not used.
-	Outdated func(presence.Node) bool
 }
 
 // Default is 1 ms, and 50 to 100 MB for a node that takes nothing.
