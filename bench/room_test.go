@@ -43,11 +43,11 @@ func newHall(rooms, peers int) (*hall, error) {
 	var err error
 	cfg := host.Default()
 	cfg.Now = h.now
-	h.host, err = host.New(cfg, host.Ports{Clients: forgetful{}, Loader: h, Teller: h, Counsel: h}, map[actors.Kind]host.Factory{
-		actors.UserKind: func(id uint64, now time.Time) actors.Core {
+	h.host, err = host.Open(cfg, host.Ports{Clients: forgetful{}, Loader: h, Teller: h, Counsel: h}, []host.Spec{
+		{Kind: actors.UserKind, Placement: host.Sharded, New: func(id uint64, now time.Time) actors.Core {
 			return user.New(&users, presence.UserID(id), presence.Session(now.UnixMicro()))
-		},
-		actors.RoomKind: func(id uint64, _ time.Time) actors.Core { return room.New(&halls, presence.RoomKey(id)) },
+		}},
+		{Kind: actors.RoomKind, Broadcast: true, New: func(id uint64, _ time.Time) actors.Core { return room.New(&halls, presence.RoomKey(id)) }},
 	}, nil, nil)
 	if err != nil {
 		return nil, err

@@ -33,17 +33,17 @@ func newStage(t *town, clients host.Clients, handled *atomic.Int64) (*stage, err
 	users := user.Default()
 	var session atomic.Uint64
 	session.Store(uint64(time.Now().UnixMicro()))
-	factories := map[actors.Kind]host.Factory{
-		actors.UserKind: func(id uint64, _ time.Time) actors.Core {
+	specs := []host.Spec{
+		{Kind: actors.UserKind, Placement: host.Sharded, New: func(id uint64, _ time.Time) actors.Core {
 			core := user.New(&users, presence.UserID(id), presence.Session(session.Add(1)))
 			if handled != nil {
 				return counted{core, handled}
 			}
 			return core
-		},
+		}},
 	}
 	var err error
-	s.host, err = host.New(host.Default(), host.Ports{Clients: clients, Loader: t}, factories, s.metrics, nil)
+	s.host, err = host.Open(host.Default(), host.Ports{Clients: clients, Loader: t}, specs, s.metrics, nil)
 	return s, err
 }
 

@@ -49,12 +49,12 @@ func newCrowd(b *testing.B, people int) *crowd {
 	users.Strangers, users.StaleAfter = rules, time.Hour
 	cfg := host.Default()
 	cfg.Now = c.now
-	c.host, err = host.New(cfg, host.Ports{Clients: c, Loader: c}, map[actors.Kind]host.Factory{
-		actors.UserKind: func(id uint64, now time.Time) actors.Core {
+	c.host, err = host.Open(cfg, host.Ports{Clients: c, Loader: c}, []host.Spec{
+		{Kind: actors.UserKind, Placement: host.Sharded, New: func(id uint64, now time.Time) actors.Core {
 			return user.New(&users, presence.UserID(id), presence.Session(now.UnixMicro()))
-		},
-		actors.CellKind:   func(id uint64, now time.Time) actors.Core { return cell.New(rules, geo.Cell(id), now) },
-		actors.MirrorKind: func(uint64, time.Time) actors.Core { return cell.NewMirror(rules) },
+		}},
+		{Kind: actors.CellKind, New: func(id uint64, now time.Time) actors.Core { return cell.New(rules, geo.Cell(id), now) }},
+		{Kind: actors.MirrorKind, New: func(uint64, time.Time) actors.Core { return cell.NewMirror(rules) }},
 	}, nil, nil)
 	require.NoError(b, err)
 	b.Cleanup(func() { _ = c.host.Close(context.Background()) })

@@ -1,6 +1,6 @@
 // Package cluster is who is here, and the streams to them. Members is gossip
 // (memberlist): its View says which instances there are, each with a small number.
-// Streams is a Link: it carries batches of bytes to those numbers, and knows nothing of
+// Streams carries batches of bytes to those numbers, and knows nothing of
 // what is in them.
 //
 // Members (tests say TestM1_…):

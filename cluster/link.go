@@ -6,20 +6,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// Link carries batches of bytes between this node and others, in order.
-type Link interface {
-	// Send sends a batch, after all before. It waits while the other node takes nothing
-	// or is out of reach, until it is no member or is given up. Then it fails, and the batch is
-	// lost. Its memory may be used again at once.
-	Send(to presence.Node, batch []byte) error
-	// Lost says that something meant for that node was dropped before it came here. Both
-	// nodes are told to resync.
-	Lost(to presence.Node)
-	// Follow takes the view of Members: with whom to have a stream.
-	Follow(v *View)
-}
-
-// Receiver is what a Link tells its node.
+// Receiver is what Streams tells its node.
 type Receiver interface {
 	// Receive takes a batch, which is valid until it returns. Batches of one node come
 	// one after the other, and while Receive waits, that node waits too.

@@ -17,8 +17,8 @@ import (
 // window is how much a node sends before the other one has taken any of it, in bytes.
 const window = 1 << 20
 
-// Streams is a Link of one stream for each pair of nodes. Of two, the one whose
-// name sorts first dials.
+// Streams carries batches of bytes between this node and others, in order, on one stream for each
+// pair of nodes. Of two, the one whose name sorts first dials.
 type Streams struct {
 	cfg      Config
 	receiver Receiver
@@ -99,7 +99,7 @@ func (s *Streams) Dial(ctx context.Context, to presence.Node) (net.Conn, error) 
 // Address is where others reach this link.
 func (s *Streams) Address() string { return s.address }
 
-// Follow implements Link.
+// Follow takes the view of Members, which says with whom to have a stream.
 func (s *Streams) Follow(v *View) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -182,7 +182,9 @@ func (s *Streams) Responsive(to presence.Node) bool {
 	return p.stream != nil && p.stream.socket.silentFor() < s.cfg.Keepalive*3/2
 }
 
-// Send implements Link.
+// Send sends a batch, after all before. It waits while the other node takes nothing or is out of
+// reach, until it is no member or is given up. Then it fails, and the batch is lost. Its memory may
+// be used again at once.
 func (s *Streams) Send(to presence.Node, batch []byte) error {
 	if len(batch) > MaxBatch {
 		return ErrSize
@@ -209,7 +211,7 @@ func (s *Streams) Flush(to presence.Node) {
 	}
 }
 
-// Lost implements Link.
+// Lost says that something meant for that node was dropped before it came here. Both nodes are told to resync.
 func (s *Streams) Lost(to presence.Node) {
 	if p := s.peer(to); p != nil {
 		p.mu.Lock()

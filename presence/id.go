@@ -132,9 +132,6 @@ var (
 // ParseRoomID returns s as a RoomID, or ErrRoomID.
 func ParseRoomID(s string) (RoomID, error) { return parseRoomish[RoomID](s) }
 
-// ParsePeerID returns s as a PeerID, or ErrRoomID.
-func ParsePeerID(s string) (PeerID, error) { return parseRoomish[PeerID](s) }
-
 func parseRoomish[T ~string](s string) (T, error) {
 	if len(s) == 0 || len(s) > MaxIDLength || !madeOf(s, "._~@-") {
 		return "", ErrRoomID

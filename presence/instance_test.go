@@ -51,18 +51,12 @@ func TestParseRoomID(t *testing.T) {
 		"": false, strings.Repeat("x", 65): false, "a/b": false, "a:b": false, "{a}": false, "a b": false, "a\n": false, "김": false, "*": false,
 	} {
 		room, err := ParseRoomID(in)
-		peer, err2 := ParsePeerID(in)
-		for _, err := range []error{err, err2} {
-			if ok {
-				require.NoError(t, err, in)
-			} else {
-				require.ErrorIs(t, err, ErrRoomID, in)
-			}
-		}
 		if ok {
-			require.Equal(t, []string{in, in}, []string{string(room), string(peer)})
+			require.NoError(t, err, in)
+			require.Equal(t, in, string(room))
 		} else {
-			require.Empty(t, string(room)+string(peer))
+			require.ErrorIs(t, err, ErrRoomID, in)
+			require.Empty(t, room)
 		}
 	}
 	_, err := ParseRoomID("secret value")

@@ -1,10 +1,6 @@
 package presence
 
-import (
-	"errors"
-
-	"github.com/kith-nearby/kith/geo"
-)
+import "github.com/kith-nearby/kith/geo"
 
 // Mode is how precisely a user lets a friend see them.
 type Mode uint8
@@ -22,19 +18,6 @@ var AreaGrid = geo.NewGrid(1000)
 var modeNames = [...]string{Exact: "exact", Area: "area", None: "none"}
 
 func (m Mode) String() string { return modeNames[m] }
-
-// ErrMode lists the modes.
-var ErrMode = errors.New("mode must be exact, area or none")
-
-// ParseMode returns the mode called s, or ErrMode.
-func ParseMode(s string) (Mode, error) {
-	for m, name := range modeNames {
-		if s == name {
-			return Mode(m), nil
-		}
-	}
-	return None, ErrMode
-}
 
 // Share is a mode with an optional end. Unless the user says what comes after the
 // end, it never shows more than was meant: a share of `exact` or `area` ends in None, and a time of

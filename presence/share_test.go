@@ -7,19 +7,6 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestParseMode(t *testing.T) {
-	for name, want := range map[string]Mode{"exact": Exact, "area": Area, "none": None} {
-		got, err := ParseMode(name)
-		require.NoError(t, err)
-		require.Equal(t, want, got)
-	}
-	for _, bad := range []string{"", "Exact", "exact ", "city", "0"} {
-		got, err := ParseMode(bad)
-		require.ErrorIs(t, err, ErrMode)
-		require.Equal(t, None, got, "a mode that is not understood shows nothing")
-	}
-}
-
 func TestTighter(t *testing.T) {
 	modes := []Mode{Exact, Area, None} // from the most to the least revealing
 	for i, a := range modes {

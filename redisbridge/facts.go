@@ -196,7 +196,3 @@ func whole(text string) *int64 {
 	}
 	return &n
 }
-
-// Evicts reports whether the server may throw keys away that were not to expire
-// yet: then leases, rows and heartbeats get lost when memory is short.
-func (f *Facts) Evicts() bool { return f.Policy != "" && f.Policy != "noeviction" }

@@ -23,7 +23,6 @@ func TestFacts_of_a_server(t *testing.T) {
 	require.Equal(t, "master", f.Role)
 	require.EqualValues(t, 100<<20, *f.MaxMemory)
 	require.Equal(t, "volatile-lru", f.Policy)
-	require.True(t, f.Evicts())
 	require.True(t, *f.AOF)
 	require.True(t, *f.RDB)
 	require.Equal(t, "everysec", f.AppendFsync)
@@ -45,7 +44,6 @@ func TestFacts_that_are_forbidden_are_unknown(t *testing.T) {
 	f, err := b.Facts(context.Background())
 	require.NoError(t, err)
 	require.Equal(t, Facts{Mode: "standalone", Offset: f.Offset, Pings: f.Pings, Median: f.Median, Worst: f.Worst}, f)
-	require.False(t, f.Evicts())
 	born(t, b, "a") // and the rest works
 }
 

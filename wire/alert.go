@@ -56,10 +56,8 @@ func appendSOS(b []byte, a *presence.Alert) []byte {
 	return appendPlain(b, `,"precision":"`, a.Precision.String())
 }
 
-// AppendSOSOK appends the `ok` of an `sos` message. friends is the number who are told.
-func AppendSOSOK(b []byte, id string, friends int) []byte { return AppendSOSReach(b, id, friends, -1) }
-
-// AppendSOSReach is AppendSOSOK with the number of friends who can be reached now, unless that is negative.
+// AppendSOSReach appends the `ok` of an `sos` message, with the number of friends who are told, and of
+// those who can be reached now unless that is negative.
 func AppendSOSReach(b []byte, id string, friends, reachable int) []byte {
 	b = strconv.AppendInt(append(appendID(append(b, `{"type":"ok"`...), id), `,"friends":`...), int64(friends), 10)
 	if reachable >= 0 {

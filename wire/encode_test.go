@@ -79,7 +79,7 @@ func TestW5_GoldenFrames(t *testing.T) {
 		"expiring":        AppendExpiring(nil),
 		"ping":            AppendPing(nil),
 		"drain":           AppendDrain(nil, 1500, "maintenance"),
-		"ok_sos":          AppendSOSOK(nil, "s1", 0),
+		"ok_sos":          AppendSOSReach(nil, "s1", 0, -1),
 		"place_arrived":   alert(presence.PlaceAlert, true, true, presence.Exact, 5),
 		"place_left":      alert(presence.PlaceAlert, false, false, presence.Exact, 0),
 		"sos_exact":       alert(presence.SOSAlert, true, true, presence.Exact, 8.54),

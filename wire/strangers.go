@@ -91,12 +91,7 @@ func AppendStrangers(b []byte, v uint64, full bool, l *presence.Lookout, near []
 	return append(appendLookout(b, l), '}')
 }
 
-// AppendLookout appends the same as the body of an answer over HTTP.
-func AppendLookout(b []byte, l *presence.Lookout) []byte {
-	return AppendLookoutPage(b, l, 0)
-}
-
-// AppendLookoutPage is AppendLookout for page n of a pool's list. `more` is the next page's number,
+// AppendLookoutPage appends page n of the list as the body of an HTTP response. `more` is the next page's number,
 // followed by a dot and a digest of the earlier pages if the list has one.
 func AppendLookoutPage(b []byte, l *presence.Lookout, n int) []byte {
 	near, more := l.Near, l.Pages != nil

@@ -34,7 +34,7 @@ func commanded(t *testing.T, cfg Config, by commander, f func(t *testing.T, h *H
 			synctest.Test(t, func(t *testing.T) {
 				var l listeners
 				ports := &fakePorts{}
-				h, err := New(cfg, Ports{Clients: ports, Loader: ports, Commander: by}, l.factories(), nil, nil)
+				h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Commander: by}, l.factories(), nil, nil)
 				require.NoError(t, err)
 				defer closeHost(t, h)
 				f(t, h, to, func() []actors.Message { return l.heard(to.Kind) })
@@ -104,7 +104,7 @@ func TestH17_PanicIsReportedWithoutContents(t *testing.T) {
 		var log bytes.Buffer
 		ports := &fakePorts{}
 		broken := commander(func(context.Context, registry.Command) (registry.Reply, error) { panic("secret-52.5163") })
-		h, err := New(testConfig(), Ports{Clients: ports, Loader: ports, Commander: broken},
+		h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Commander: broken},
 			map[actors.Kind]Factory{toyKind: scripted(nil)}, nil, slog.New(slog.NewTextHandler(&log, nil)))
 		require.NoError(t, err)
 		defer closeHost(t, h)
@@ -133,7 +133,7 @@ func TestH17_BoundedAndInOrder(t *testing.T) {
 		})
 		var l listeners
 		ports := &fakePorts{}
-		h, err := New(cfg, Ports{Clients: ports, Loader: ports, Commander: slow}, l.factories(), nil, nil)
+		h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Commander: slow}, l.factories(), nil, nil)
 		require.NoError(t, err)
 		defer closeHost(t, h)
 
@@ -195,7 +195,7 @@ func TestH13_CloseCancelsCommands(t *testing.T) {
 			out.Do(m.(*actors.Done).Command) // stubborn
 		})
 		ports := &fakePorts{}
-		h, err := New(cfg, Ports{Clients: ports, Loader: ports, Commander: hangs}, map[actors.Kind]Factory{toyKind: again}, nil, nil)
+		h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Commander: hangs}, map[actors.Kind]Factory{toyKind: again}, nil, nil)
 		require.NoError(t, err)
 		h.Start(toyAddress(1), asksFor("a", "b", "c", "d"))
 		synctest.Wait()
@@ -219,7 +219,7 @@ func TestH13_CloseDoesNotWaitForAStuckCommander(t *testing.T) {
 			return nil, errors.New("too late")
 		})
 		ports := &fakePorts{}
-		h, err := New(testConfig(), Ports{Clients: ports, Loader: ports, Commander: stuck}, map[actors.Kind]Factory{toyKind: scripted(nil)}, nil, nil)
+		h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Commander: stuck}, map[actors.Kind]Factory{toyKind: scripted(nil)}, nil, nil)
 		require.NoError(t, err)
 		h.Start(toyAddress(1), asksFor("a"))
 		synctest.Wait()
@@ -263,7 +263,7 @@ func TestH2_EffectsOfLivenessInOrder(t *testing.T) {
 	for _, to := range []actors.Address{user(7), toyAddress(7)} {
 		synctest.Test(t, func(t *testing.T) {
 			ports := &livePorts{}
-			h, err := New(testConfig(), Ports{Clients: ports, Loader: ports, Cacher: ports, Stander: ports},
+			h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Cacher: ports, Stander: ports},
 				map[actors.Kind]Factory{to.Kind: scripted(nil)}, nil, nil)
 			require.NoError(t, err)
 			defer closeHost(t, h)

@@ -357,7 +357,7 @@ func closeOverQuestions(t *testing.T, ask actors.Message, stubborn bool) {
 		out.LoadFriends() // and it does not give up
 		out.Locate([]presence.UserID{50})
 	})
-	h, err := New(cfg, Ports{Clients: ports, Loader: ports, Locator: hanging}, map[actors.Kind]Factory{actors.UserKind: again}, nil, nil)
+	h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Locator: hanging}, map[actors.Kind]Factory{actors.UserKind: again}, nil, nil)
 	require.NoError(t, err)
 	for id := range uint64(20) {
 		h.Start(user(id), ask)
@@ -439,7 +439,7 @@ func TestH14_EveryCounterIsAMetric(t *testing.T) {
 			out.Count(c, int(c)+1)
 		}
 	})
-	h, err := New(testConfig(), Ports{Clients: ports, Loader: ports}, map[actors.Kind]Factory{actors.UserKind: count, toyKind: count}, registry, nil)
+	h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports}, map[actors.Kind]Factory{actors.UserKind: count, toyKind: count}, registry, nil)
 	require.NoError(t, err)
 	h.Start(user(1), resync)
 	h.Start(toyAddress(1), resync)
@@ -463,7 +463,7 @@ func TestH14_EveryCounterIsAMetric(t *testing.T) {
 	for _, name := range []string{"kith_near_total", "kith_messages_dropped_total", "kith_turn_messages", "kith_loads_queued", "kith_asks_pending", "kith_timers"} {
 		require.Contains(t, names, name)
 	}
-	_, err = New(testConfig(), Ports{Clients: ports, Loader: ports}, nil, registry, nil)
+	_, err = openKinds(testConfig(), Ports{Clients: ports, Loader: ports}, nil, registry, nil)
 	require.ErrorContains(t, err, "metrics", "a registry holds one host")
 	closeHost(t, h)
 	families, err = registry.Gather()

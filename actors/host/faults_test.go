@@ -35,7 +35,7 @@ func noisy(t *testing.T, factory Factory, f func(h *Host, ports *fakePorts, text
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		ports := &fakePorts{}
-		h, err := New(testConfig(), Ports{Clients: ports, Loader: ports},
+		h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports},
 			map[actors.Kind]Factory{actors.UserKind: factory, toyKind: factory}, nil,
 			slog.New(slog.NewTextHandler(&log, nil)))
 		require.NoError(t, err)

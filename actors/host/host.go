@@ -68,15 +68,6 @@ type Host struct {
 	closeErr       error
 }
 
-// New is Open for unsupervised kinds that are given by their constructors alone. Users
-// are sharded, and all other actors are dedicated.
-func New(cfg Config, ports Ports, factories map[actors.Kind]Factory, reg prometheus.Registerer, log *slog.Logger) (*Host, error) {
-	if ports.Clients == nil || ports.Loader == nil {
-		return nil, errors.Join(cfg.Validate(), errors.New("host: clients and loader must be there"))
-	}
-	return Open(cfg, ports, specsOf(factories, ports.Placer), reg, log)
-}
-
 // Open starts a host for the given kinds of actor. reg and log may be nil. It fails on an
 // invalid cfg or Spec, on a missing port, and on metrics that reg already has.
 func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log *slog.Logger) (*Host, error) {

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"log/slog"
+	"maps"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -142,9 +145,22 @@ func testConfig() Config {
 	return cfg
 }
 
+// openKinds opens a host for unsupervised kinds. Users are sharded, and all other actors are dedicated.
+func openKinds(cfg Config, ports Ports, factories map[actors.Kind]Factory, reg prometheus.Registerer, log *slog.Logger) (*Host, error) {
+	var specs []Spec
+	for _, kind := range slices.Sorted(maps.Keys(factories)) {
+		spec := Spec{Kind: kind, New: factories[kind], Broadcast: kind == actors.RoomKind}
+		if kind == actors.UserKind {
+			spec.Placement = Sharded
+		}
+		specs = append(specs, spec)
+	}
+	return Open(cfg, ports, specs, reg, log)
+}
+
 func newHost(t testing.TB, cfg Config, ports *fakePorts, factories map[actors.Kind]Factory) *Host {
 	t.Helper()
-	h, err := New(cfg, Ports{Clients: ports, Loader: ports}, factories, prometheus.NewRegistry(), nil)
+	h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports}, factories, prometheus.NewRegistry(), nil)
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		if !h.closing.Load() { // else the test has closed it, in its own way
@@ -158,7 +174,7 @@ func newHost(t testing.TB, cfg Config, ports *fakePorts, factories map[actors.Ki
 func newHostFor(t testing.TB, cfg Config, factories map[actors.Kind]Factory) *Host {
 	t.Helper()
 	ports := &fakePorts{}
-	h, err := New(cfg, Ports{Clients: ports, Loader: ports}, factories, nil, nil)
+	h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports}, factories, nil, nil)
 	require.NoError(t, err)
 	return h
 }

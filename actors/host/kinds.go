@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync/atomic"
 
@@ -68,22 +67,6 @@ func (s *Spec) validate() error {
 		return errors.New("a sharded kind cannot have a broadcast address")
 	}
 	return s.Policy.validate()
-}
-
-// specsOf converts the argument of New.
-func specsOf(factories map[actors.Kind]Factory, cells Placer) (specs []Spec) {
-	builtin := map[actors.Kind]Spec{
-		actors.UserKind: {Placement: Sharded},
-		actors.RoomKind: {Broadcast: true},
-		actors.CellKind: {Placer: cells},
-	}
-	for _, number := range slices.Sorted(maps.Keys(factories)) {
-		spec := builtin[number]
-		if spec.Kind, spec.New = number, factories[number]; spec.New != nil {
-			specs = append(specs, spec)
-		}
-	}
-	return specs
 }
 
 // kind is a registered Spec and its running actors.

@@ -61,7 +61,7 @@ func TestH10_LocatorIsAskedForOthers(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var l listeners
 				ports, there := &fakePorts{}, &locator{do: c.do}
-				h, err := New(testConfig(), Ports{Clients: ports, Loader: ports, Locator: there}, l.factories(), nil, nil)
+				h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Locator: there}, l.factories(), nil, nil)
 				require.NoError(t, err)
 				defer closeHost(t, h)
 				h.Start(user(8), nothing())
@@ -99,7 +99,7 @@ func TestH10_FullQueueIsAnswered(t *testing.T) {
 			time.Sleep(time.Second)
 			return &actors.Located{}
 		}}
-		h, err := New(cfg, Ports{Clients: ports, Loader: ports, Locator: slow}, l.factories(), nil, nil)
+		h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Locator: slow}, l.factories(), nil, nil)
 		require.NoError(t, err)
 		defer closeHost(t, h)
 		h.Start(user(1), locateAll(5))
@@ -160,7 +160,7 @@ func TestH10_ALocatorThatHangsDelaysNobody(t *testing.T) {
 			}
 		})
 		ports := &fakePorts{}
-		h, err := New(cfg, Ports{Clients: ports, Loader: ports, Locator: beyond}, map[actors.Kind]Factory{actors.UserKind: factory}, nil, nil)
+		h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Locator: beyond}, map[actors.Kind]Factory{actors.UserKind: factory}, nil, nil)
 		require.NoError(t, err)
 		defer closeHost(t, h)
 		started(h, 0, users)
@@ -205,7 +205,7 @@ func TestH10_LocatorSaysWhere(t *testing.T) {
 		there := &locator{do: func() *actors.Located {
 			return &actors.Located{Online: []presence.UserID{7, 8, 5}, Nodes: []presence.Node{3, 4, 200}}
 		}}
-		h, err := New(testConfig(), Ports{Clients: ports, Loader: ports, Locator: there}, l.factories(), nil, nil)
+		h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Locator: there}, l.factories(), nil, nil)
 		require.NoError(t, err)
 		defer closeHost(t, h)
 		h.Start(user(8), nothing())
@@ -240,7 +240,7 @@ func TestH10_AnOverloadedLocatorStillAnswersAtItsRate(t *testing.T) {
 		})
 		var l listeners
 		ports := &fakePorts{}
-		h, err := New(cfg, Ports{Clients: ports, Loader: ports, Locator: beyond}, l.factories(), nil, nil)
+		h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Locator: beyond}, l.factories(), nil, nil)
 		require.NoError(t, err)
 		defer closeHost(t, h)
 		ask := func() {

@@ -22,10 +22,10 @@ func TestConfig(t *testing.T) {
 	for _, fault := range []string{"shards", "high_water", "mailbox", "load_workers", "load_queue", "asks", "admit_wait", "load_timeout", "locate_timeout", "commands", "command_queue", "command_timeout", "tick"} {
 		require.ErrorContains(t, err, fault)
 	}
-	_, err = New(bad, Ports{}, nil, nil, nil)
+	_, err = Open(bad, Ports{}, nil, nil, nil)
 	require.ErrorContains(t, err, "high_water")
-	_, err = New(Default(), Ports{}, nil, nil, nil)
-	require.ErrorContains(t, err, "loader")
+	_, err = Open(Default(), Ports{}, []Spec{{Kind: actors.UserKind, Placement: Sharded, New: func(uint64, time.Time) actors.Core { return nil }}}, nil, nil)
+	require.ErrorContains(t, err, "Loader")
 	h := newHost(t, Default(), &fakePorts{}, nil)
 	require.Len(t, h.shards, runtime.GOMAXPROCS(0))
 }

@@ -60,7 +60,6 @@ type Ports struct {
 	Loader  Loader
 	Locator Locator // nil = online are those who have an actor on this node
 	Remote  Remote  // nil = there is no other node
-	Placer  Placer  // the Spec.Placer that New gives to cells
 
 	Services *Services // nil = every Call fails with ErrNoService
 

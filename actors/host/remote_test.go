@@ -22,7 +22,7 @@ func TestH18_WhatIsForOtherNodes(t *testing.T) {
 		ports, away := &fakePorts{}, &remote{}
 		there := func(id uint64) actors.Address { return actors.Address{Kind: actors.UserKind, Node: 3, ID: id} }
 		for _, port := range []Remote{away, nil} {
-			h, err := New(testConfig(), Ports{Clients: ports, Loader: ports, Remote: port},
+			h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Remote: port},
 				map[actors.Kind]Factory{actors.UserKind: scripted(nil), toyKind: scripted(nil)}, nil, nil)
 			require.NoError(t, err)
 			first, second := &actors.Resync{}, &actors.Tick{}
@@ -53,8 +53,11 @@ func (oddCells) Owner(cell uint64) presence.Node { return presence.Node(cell % 2
 
 func newClusterHost(t *testing.T) (*Host, *remote) {
 	ports, away := &fakePorts{}, &remote{}
-	h, err := New(testConfig(), Ports{Clients: ports, Loader: ports, Remote: away, Placer: oddCells{}},
-		map[actors.Kind]Factory{actors.UserKind: scripted(nil), actors.RoomKind: scripted(nil), actors.CellKind: scripted(nil)}, nil, nil)
+	h, err := Open(testConfig(), Ports{Clients: ports, Loader: ports, Remote: away}, []Spec{
+		{Kind: actors.UserKind, Placement: Sharded, New: scripted(nil)},
+		{Kind: actors.RoomKind, Broadcast: true, New: scripted(nil)},
+		{Kind: actors.CellKind, Placer: oddCells{}, New: scripted(nil)},
+	}, nil, nil)
 	require.NoError(t, err)
 	return h, away
 }

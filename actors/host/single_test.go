@@ -48,7 +48,7 @@ func TestSingleActors(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				done := commander(func(context.Context, registry.Command) (registry.Reply, error) { return registry.Done{}, nil })
 				ports := &fakePorts{}
-				h, err := New(testConfig(), Ports{Clients: ports, Loader: ports, Commander: done},
+				h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Commander: done},
 					map[actors.Kind]Factory{to.Kind: func(uint64, time.Time) actors.Core { return &beater{} }}, nil, nil)
 				require.NoError(t, err)
 				defer closeHost(t, h)

@@ -1,13 +1,13 @@
 package user_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/cluster/clustertest"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire/courier"
@@ -49,7 +49,7 @@ func TestU15_ViewsEqualTheTwinsOverNodes(t *testing.T) {
 // regions are the nodes of a scene. All use the same numbers for each other, from 1.
 type regions struct {
 	net    *clustertest.Net
-	links  map[presence.Node]cluster.Link // of those that live
+	links  map[presence.Node]clustertest.Link // of those that live
 	living []presence.Node
 	last   presence.Node
 	homes  map[presence.UserID]presence.Node // of the actor that runs, or ran last
@@ -57,7 +57,7 @@ type regions struct {
 	dying  map[presence.Node]time.Time       // when nobody may return from there any more
 	buried presence.Nodes
 
-	waiting map[clustertest.Way][]byte             // for others to go along
+	waiting map[clustertest.Way][]actors.Delivery  // for others to go along
 	broke   map[presence.UserID]*actors.LinksBroke // on its way
 
 	moving presence.UserID // who is being handed over
@@ -68,8 +68,8 @@ type regions struct {
 // useNodes spreads the people of a scene with a cache over nodes.
 func (s *scene) useNodes() {
 	s.regions = &regions{
-		net: clustertest.New(), links: map[presence.Node]cluster.Link{},
-		waiting: map[clustertest.Way][]byte{}, broke: map[presence.UserID]*actors.LinksBroke{},
+		net: clustertest.New(), links: map[presence.Node]clustertest.Link{},
+		waiting: map[clustertest.Way][]actors.Delivery{}, broke: map[presence.UserID]*actors.LinksBroke{},
 		dying: map[presence.Node]time.Time{},
 		homes: map[presence.UserID]presence.Node{}, listed: map[presence.UserID]presence.Node{},
 	}
@@ -95,7 +95,9 @@ func (s *scene) useNodes() {
 func (s *scene) openNode() {
 	s.last++
 	s.living = append(s.living, s.last)
-	s.links[s.last] = s.net.Open(s.last, &end{s, s.last})
+	e := &end{s: s, node: s.last}
+	e.Courier = s.openCourier(func(d actors.Delivery) { s.arrive(e.node, presence.UserID(d.To.ID), d.Message) })
+	s.links[s.last] = s.net.Open(s.last, e)
 }
 
 // post takes a message to who is at the node that it is for when it arrives.
@@ -105,11 +107,11 @@ func (s *scene) post(from, to actors.Address, m actors.Message) {
 		s.world.After(s.someTime(s.world.Faults.Delay), func() { s.arrive(here, id, m) })
 		return
 	}
-	way, now := clustertest.Way{From: here, To: there}, presence.Micros(s.world.Now.UnixMicro())
+	way := clustertest.Way{From: here, To: there}
 	if s.waiting[way] == nil {
 		s.world.After(s.someTime(min(50*time.Millisecond, s.world.Faults.Delay)), func() { s.carry(way) })
 	}
-	s.waiting[way] = courier.Append(s.waiting[way], now, []presence.UserID{id}, m)
+	s.waiting[way] = append(s.waiting[way], actors.Delivery{To: to, Message: m})
 }
 
 func (s *scene) arrive(at presence.Node, id presence.UserID, m actors.Message) {
@@ -122,13 +124,29 @@ func (s *scene) someTime(most time.Duration) time.Duration {
 	return time.Duration(s.rng.Int64N(int64(most) + 1))
 }
 
+func (s *scene) openCourier(deliver func(actors.Delivery)) *courier.Courier {
+	cfg := courier.Default()
+	cfg.Now = func() time.Time { return s.world.Now }
+	c, err := courier.Open(cfg, deliver, nil)
+	if err != nil {
+		panic(err) // it has no types and no metrics that could be refused
+	}
+	return c
+}
+
 // carry sends what waits as one batch, which arrives some time later or breaks the link.
 func (s *scene) carry(way clustertest.Way) {
-	batch := s.waiting[way]
+	all := s.waiting[way]
 	delete(s.waiting, way)
-	if s.links[way.From] == nil || s.links[way.From].Send(way.To, batch) != nil {
+	link, lives := s.links[way.From]
+	_, reachable := s.links[way.To]
+	if !lives || !reachable {
 		return
 	}
+	sender := s.openCourier(nil)
+	sender.Use(link)
+	sender.Send(all)
+	sender.Close(context.Background()) // waits for its goroutine, so the world stays deterministic
 	s.carried++
 	s.world.After(s.someTime(s.world.Faults.Delay), func() {
 		if s.rng.Float64() < s.world.Faults.Drop/8 {
@@ -157,24 +175,10 @@ func (s *scene) found(by actors.Address, l *actors.Located) {
 
 // end is a node's end of its links.
 type end struct {
+	*courier.Courier // only receives
+
 	s    *scene
 	node presence.Node
-}
-
-func (e *end) Receive(from presence.Node, batch []byte) {
-	courier.Read(batch, presence.Micros(e.s.world.Now.UnixMicro()), func(users []presence.UserID, m actors.Message) {
-		switch m := m.(type) {
-		case *actors.Told:
-			m.Node = from
-		case *actors.Hello:
-			m.Told.Node = from
-		case *actors.Subscribe:
-			m.Node = from
-		}
-		for _, id := range users {
-			e.s.arrive(e.node, id, m)
-		}
-	})
 }
 
 // Resync tells users in their own time, as a node does. News that is on its way serves

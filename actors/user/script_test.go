@@ -85,14 +85,12 @@ func scriptMessage(t *testing.T, c actorstest.Command, now time.Time) actors.Mes
 	case "changed":
 		return &actors.FriendChanged{Friendship: friendship, Friends: args["is"] == "true", Reason: presence.Unfriended}
 	case "share":
-		mode, err := presence.ParseMode(args["mode"])
-		require.NoError(t, err)
+		mode := modeNamed(t, args["mode"])
 		return &actors.ShareChanged{Friend: friendship.Friend, Share: presence.Share{Mode: mode}, Rev: friendship.Rev}
 	case "hello":
 		c.Verb = "told"
 		told := scriptMessage(t, c, now).(*actors.Told)
-		mode, err := presence.ParseMode(args["mode"])
-		require.NoError(t, err)
+		mode := modeNamed(t, args["mode"])
 		return &actors.Hello{Told: told, Share: presence.Share{Mode: mode}, Rev: friendship.Rev, AsOf: number("as-of")}
 	case "told":
 		m := &actors.Told{From: presence.UserID(number("from")), Node: presence.Node(number("at")), Version: presence.Version(number("v")), Radius: 8449, Heard: ts, Answer: args["answer"] == "true", Follows: args["follows"] == "true"}
@@ -125,4 +123,10 @@ func scriptMessage(t *testing.T, c actorstest.Command, now time.Time) actors.Mes
 	}
 	t.Fatalf("no such message: %q", c.Verb)
 	return nil
+}
+
+func modeNamed(t *testing.T, name string) presence.Mode {
+	mode, ok := map[string]presence.Mode{"exact": presence.Exact, "area": presence.Area, "none": presence.None}[name]
+	require.True(t, ok, "no mode is called %q", name)
+	return mode
 }

@@ -41,7 +41,7 @@ func New() *Net {
 }
 
 // Open adds a node. Its streams to all others begin at once.
-func (n *Net) Open(node presence.Node, r cluster.Receiver) cluster.Link {
+func (n *Net) Open(node presence.Node, r cluster.Receiver) Link {
 	var others []Way
 	n.mu.Lock()
 	for o := range n.ends {
@@ -55,7 +55,7 @@ func (n *Net) Open(node presence.Node, r cluster.Receiver) cluster.Link {
 	for _, w := range others {
 		n.Break(w)
 	}
-	return link{n, node}
+	return Link{n, node}
 }
 
 func compare(a, b Way) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To)) }
@@ -122,12 +122,14 @@ func (n *Net) Break(w Way) {
 	}
 }
 
-type link struct {
+// Link is what a node of a Net has in place of cluster.Streams.
+type Link struct {
 	net  *Net
 	node presence.Node
 }
 
-func (l link) Send(to presence.Node, b []byte) error {
+// Send queues a batch until Deliver or Break.
+func (l Link) Send(to presence.Node, b []byte) error {
 	l.net.mu.Lock()
 	defer l.net.mu.Unlock()
 	q := l.net.ways[Way{l.node, to}]
@@ -138,7 +140,8 @@ func (l link) Send(to presence.Node, b []byte) error {
 	return nil
 }
 
-func (l link) Lost(to presence.Node) {
+// Lost skips a batch's number, so that the other node notices the loss.
+func (l Link) Lost(to presence.Node) {
 	l.net.mu.Lock()
 	q, self := l.net.ways[Way{l.node, to}], l.net.ends[l.node]
 	if q != nil {
@@ -149,6 +152,3 @@ func (l link) Lost(to presence.Node) {
 		self.Resync(to)
 	}
 }
-
-// Follow does nothing: Open and Kill say who is there.
-func (l link) Follow(*cluster.View) {}

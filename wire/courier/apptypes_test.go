@@ -74,8 +74,8 @@ func TestC10_registered_types_cross(t *testing.T) {
 		require.Empty(t, log.String())
 
 		// Read has no application types, like a node of the last release.
-		batch := Append(slices.Concat(batches...), now, []presence.UserID{1}, &actors.Resync{})
-		require.Equal(t, Found{Items: 1, Unknown: len(all)}, Read(batch, now, func([]presence.UserID, actors.Message) {}))
+		batch := appendFor(slices.Concat(batches...), now, []presence.UserID{1}, &actors.Resync{})
+		require.Equal(t, Found{Items: 1, Unknown: len(all)}, readItems(batch, now, func([]presence.UserID, actors.Message) {}))
 	})
 }
 

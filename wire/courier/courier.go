@@ -16,7 +16,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// Link carries batches to other nodes. cluster.Link is one.
+// Link carries batches to other nodes. cluster.Streams is one.
 type Link interface {
 	// Send sends a batch, after all before. It waits while that node takes nothing, and
 	// fails if the batch is lost. The memory may be used again at once.
@@ -55,9 +55,7 @@ func Default() Config { return Config{Wait: time.Millisecond, Most: 1 << 18, Now
 // Courier carries actors' messages between nodes.
 type Courier struct {
 	cfg     Config
-	handler func(*node) handler   // makes the handler for one other node
 	deliver func(actors.Delivery) // nil = refusals are only logged
-	listing bool                  // whether lists of recipients are remembered
 	link    Link
 	inline  inlineLink // link, if it is one
 	types   *appTypes
@@ -111,7 +109,11 @@ type node struct {
 // it waits, the sending node waits too. Send also calls it, with the failures of Asks and of
 // tracked messages. reg may be nil. The link must report to both Receive and Resync.
 func Open(cfg Config, deliver func(actors.Delivery), reg prometheus.Registerer) (*Courier, error) {
-	return open(&Courier{cfg: cfg, handler: func(n *node) handler { return n.deliverEach }, deliver: deliver, listing: true}, reg)
+	types, err := newAppTypes(cfg.Types, cfg.Placed)
+	if err != nil {
+		return nil, err
+	}
+	return withMetrics(&Courier{cfg: cfg, deliver: deliver, types: types}, reg)
 }
 
 // fewViewers is the number of recipients up to which encoding a position for each of them costs
@@ -125,19 +127,6 @@ func (n *node) deliverEach(e envelope, ids []uint64) {
 	for _, id := range ids {
 		n.deliver(actors.Delivery{To: actors.Address{Kind: e.kind, ID: id}, Message: e.message, Start: e.start})
 	}
-}
-
-// New is like Open for a courier that receives only messages to users, and needs no
-// Resync. users is valid until deliver returns, m for good.
-func New(cfg Config, deliver func(users []presence.UserID, m actors.Message), reg prometheus.Registerer) (*Courier, error) {
-	return open(&Courier{cfg: cfg, handler: func(*node) handler { return forUsers(deliver) }}, reg)
-}
-
-func open(c *Courier, reg prometheus.Registerer) (_ *Courier, err error) {
-	if c.types, err = newAppTypes(c.cfg.Types, c.cfg.Placed); err != nil {
-		return nil, err
-	}
-	return withMetrics(c, reg)
 }
 
 // Use gives the courier its link, before the first Send.
@@ -199,7 +188,7 @@ func (c *Courier) node(number presence.Node) *node {
 func (c *Courier) nodeLocked(number presence.Node) *node {
 	if c.nodes[number] == nil {
 		n := &node{lane: newLane(), app: newLane(), turn: make(chan struct{}, 1), splitting: make(chan struct{}, 1)}
-		n.reader = reader{from: number, take: c.handler(n), types: c.types}
+		n.reader = reader{from: number, take: n.deliverEach, types: c.types}
 		n.reader.reject = func(why dropReason, name string) { c.logDrop(number, why, name) }
 		n.reader.refuse = func(e envelope, ids []uint64) {
 			for _, id := range ids {
@@ -323,7 +312,7 @@ func (c *Courier) carry(to presence.Node, n *node, l *lane, load *outbox, b []by
 		recipients := ids[:p.n]
 		ids = ids[p.n:]
 		before := len(b)
-		b = appendItem(b, now, p.envelope, recipients, c.listsOf(n, l))
+		b = appendItem(b, now, p.envelope, recipients, n.listsOf(l))
 		if len(b) == before {
 			c.metrics.drop(tooLarge, 1)
 			c.logDrop(to, tooLarge, fmt.Sprintf("%T", content(p.message)))
@@ -349,8 +338,8 @@ func (c *Courier) carry(to presence.Node, n *node, l *lane, load *outbox, b []by
 func (c *Courier) now() presence.Micros { return presence.Micros(c.cfg.Now().UnixMicro()) }
 
 // listsOf returns the lists that the next item for a node may use, or nil.
-func (c *Courier) listsOf(n *node, l *lane) *sentLists {
-	if !c.listing || l == &n.app {
+func (n *node) listsOf(l *lane) *sentLists {
+	if l == &n.app {
 		return nil
 	}
 	if n.staleLists.Load() {

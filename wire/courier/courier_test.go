@@ -98,11 +98,7 @@ func newCourier(t *testing.T, most int) (*Courier, *slow, *[]heard) {
 	var got []heard
 	cfg := Default()
 	cfg.Most = most
-	c, err := New(cfg, func(users []presence.UserID, m actors.Message) {
-		for _, id := range users {
-			got = append(got, heard{id, m})
-		}
-	}, nil)
+	c, err := Open(cfg, func(d actors.Delivery) { got = append(got, heard{presence.UserID(d.To.ID), d.Message}) }, nil)
 	require.NoError(t, err)
 	link := &slow{batches: make(chan []byte), ended: make(chan struct{})}
 	c.Use(link)

@@ -49,17 +49,8 @@ type envelope struct {
 	start   bool
 }
 
-// Append appends an item to a batch: m for all of to, at most MaxUsers. now is this
-// node's clock. Nothing is appended if m cannot leave its node or exceeds 16 MiB.
-func Append(b []byte, now presence.Micros, to []presence.UserID, m actors.Message) []byte {
-	ids := make([]uint64, 0, 16)
-	for _, id := range to {
-		ids = append(ids, uint64(id))
-	}
-	return appendItem(b, now, envelope{message: m, kind: actors.UserKind}, ids, nil)
-}
-
-// appendItem is Append for any kind of actor. With lists, it may reorder ids.
+// appendItem appends a message for at most MaxUsers actors to a batch. now is this node's clock. Nothing is
+// appended if the message cannot leave its node or exceeds 16 MiB. With lists, it may reorder ids.
 func appendItem(b []byte, now presence.Micros, e envelope, ids []uint64, lists *sentLists) []byte {
 	number := typeOf(e.message)
 	if number == 0 {
@@ -93,32 +84,8 @@ type Found struct {
 	Bad     int // with something that cannot be true, or a value that this version does not know
 }
 
-// Read calls take for each item of a batch that Append made. users is valid until take
-// returns, m for good.
-func Read(b []byte, now presence.Micros, take func(users []presence.UserID, m actors.Message)) (n Found) {
-	r := reader{take: forUsers(take)}
-	n, _ = r.read(b, now)
-	return n
-}
-
 // handler takes a decoded item. ids is valid until it returns.
 type handler func(e envelope, ids []uint64)
-
-// forUsers returns a handler that passes on only the messages to users. It is not safe
-// for concurrent use.
-func forUsers(take func([]presence.UserID, actors.Message)) handler {
-	var users []presence.UserID
-	return func(e envelope, ids []uint64) {
-		if e.kind != actors.UserKind {
-			return
-		}
-		users = users[:0]
-		for _, id := range ids {
-			users = append(users, presence.UserID(id))
-		}
-		take(users, e.message)
-	}
-}
 
 // reader decodes the batches of one node, in order.
 type reader struct {

@@ -142,9 +142,34 @@ func change(t *testing.T, name string, v reflect.Value) {
 	}
 }
 
+// appendFor appends an item for users to a batch.
+func appendFor(b []byte, now presence.Micros, to []presence.UserID, m actors.Message) []byte {
+	var ids []uint64
+	for _, id := range to {
+		ids = append(ids, uint64(id))
+	}
+	return appendItem(b, now, envelope{message: m, kind: actors.UserKind}, ids, nil)
+}
+
+// readItems calls take for each item of a batch that is for users. It knows none of an application's types.
+func readItems(b []byte, now presence.Micros, take func([]presence.UserID, actors.Message)) Found {
+	r := reader{take: func(e envelope, ids []uint64) {
+		if e.kind != actors.UserKind {
+			return
+		}
+		var users []presence.UserID
+		for _, id := range ids {
+			users = append(users, presence.UserID(id))
+		}
+		take(users, e.message)
+	}}
+	found, _ := r.read(b, now)
+	return found
+}
+
 // through sends m to a node whose clock is ahead by skew.
 func through(t require.TestingT, m actors.Message, skew presence.Micros) (got actors.Message) {
-	n := Read(Append(nil, now, []presence.UserID{1, presence.MaxUserID}, m), now+skew, func(users []presence.UserID, m actors.Message) {
+	n := readItems(appendFor(nil, now, []presence.UserID{1, presence.MaxUserID}, m), now+skew, func(users []presence.UserID, m actors.Message) {
 		require.Equal(t, []presence.UserID{1, presence.MaxUserID}, users)
 		got = m
 	})
@@ -232,12 +257,12 @@ func TestC1_round_trip(t *testing.T) {
 		var users [][]presence.UserID
 		for range rapid.IntRange(0, 5).Draw(t, "items") {
 			to := rapid.SliceOfN(rapid.Map(rapid.Uint64Range(1, uint64(presence.MaxUserID)), func(n uint64) presence.UserID { return presence.UserID(n) }), 1, 50).Draw(t, "users")
-			batch, users = Append(batch, now, to, drawTold(t)), append(users, to)
+			batch, users = appendFor(batch, now, to, drawTold(t)), append(users, to)
 		}
-		n := Read(batch, now, func(to []presence.UserID, m actors.Message) {
+		n := readItems(batch, now, func(to []presence.UserID, m actors.Message) {
 			require.Equal(t, users[0], to)
 			users = users[1:]
-			again = Append(again, now, to, m)
+			again = appendFor(again, now, to, m)
 		})
 		require.Equal(t, Found{Items: n.Items}, n)
 		require.Empty(t, users)
@@ -246,7 +271,7 @@ func TestC1_round_trip(t *testing.T) {
 }
 
 func TestC3_versions_that_differ(t *testing.T) {
-	one := Append(nil, now, []presence.UserID{1}, &actors.Noticed{Notice: presence.Notice{Kind: presence.Accepted, User: "ann"}})
+	one := appendFor(nil, now, []presence.UserID{1}, &actors.Noticed{Notice: presence.Notice{Kind: presence.Accepted, User: "ann"}})
 	sized := func(item []byte) []byte {
 		binary.LittleEndian.PutUint32(item, uint32(len(item)-lengthSize))
 		return item
@@ -258,11 +283,11 @@ func TestC3_versions_that_differ(t *testing.T) {
 	newer := slices.Clone(one)
 	newer[lengthSize] = 200
 	cut := sized(slices.Clone(one[:len(one)-2]))
-	value := Append(nil, now, []presence.UserID{1}, &actors.Noticed{Notice: presence.Notice{Kind: 99}})
-	longerTold := sized(append(Append(nil, now, []presence.UserID{1}, says(7, 1)), "a field of tomorrow"...))
-	require.Equal(t, Found{Items: 1}, Read(longerTold, now, func([]presence.UserID, actors.Message) {}))
+	value := appendFor(nil, now, []presence.UserID{1}, &actors.Noticed{Notice: presence.Notice{Kind: 99}})
+	longerTold := sized(append(appendFor(nil, now, []presence.UserID{1}, says(7, 1)), "a field of tomorrow"...))
+	require.Equal(t, Found{Items: 1}, readItems(longerTold, now, func([]presence.UserID, actors.Message) {}))
 	got := 0
-	n := Read(slices.Concat(newer, longer, cut, value, one, []byte{9, 9, 9}), now, func(_ []presence.UserID, m actors.Message) {
+	n := readItems(slices.Concat(newer, longer, cut, value, one, []byte{9, 9, 9}), now, func(_ []presence.UserID, m actors.Message) {
 		require.Equal(t, presence.PublicID("ann"), m.(*actors.Noticed).Notice.User)
 		got++
 	})
@@ -272,15 +297,15 @@ func TestC3_versions_that_differ(t *testing.T) {
 
 func FuzzItems(f *testing.F) {
 	at, _ := geo.FromDegrees(52.5, 13.4)
-	f.Add(Append(nil, now, []presence.UserID{1, 2}, &actors.Told{From: 7, Heard: 5, At: at, Position: &presence.Position{User: "ann", At: at, Born: now}}))
-	f.Add(Append(nil, now, []presence.UserID{3}, &actors.FriendChanged{Friends: true, Friendship: presence.Friendship{Friend: 4, Public: "bob"}}))
-	f.Add(Append(nil, now, []presence.UserID{3}, &actors.ShareChanged{Friend: 4, Share: presence.Share{Mode: presence.Area, Until: 9}}))
+	f.Add(appendFor(nil, now, []presence.UserID{1, 2}, &actors.Told{From: 7, Heard: 5, At: at, Position: &presence.Position{User: "ann", At: at, Born: now}}))
+	f.Add(appendFor(nil, now, []presence.UserID{3}, &actors.FriendChanged{Friends: true, Friendship: presence.Friendship{Friend: 4, Public: "bob"}}))
+	f.Add(appendFor(nil, now, []presence.UserID{3}, &actors.ShareChanged{Friend: 4, Share: presence.Share{Mode: presence.Area, Until: 9}}))
 	f.Add([]byte{0, 0})
 	for _, m := range samples() {
-		f.Add(Append(nil, now, []presence.UserID{3}, m))
+		f.Add(appendFor(nil, now, []presence.UserID{3}, m))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		n := Read(b, now, func(users []presence.UserID, m actors.Message) {
+		n := readItems(b, now, func(users []presence.UserID, m actors.Message) {
 			if told, ok := m.(*actors.Told); ok {
 				_ = told.String()
 				p := told.Position
@@ -294,7 +319,7 @@ func FuzzItems(f *testing.F) {
 			if len(users) > MaxUsers {
 				users = users[:MaxUsers]
 			}
-			Read(Append(nil, now, users, m), now, func(_ []presence.UserID, back actors.Message) {
+			readItems(appendFor(nil, now, users, m), now, func(_ []presence.UserID, back actors.Message) {
 				if typeOf(back) != typeOf(m) {
 					t.Fatal("it came back as another")
 				}
@@ -316,7 +341,7 @@ func TestC1_long_lists(t *testing.T) {
 
 // refused reports whether a receiver drops m as invalid.
 func refused(m actors.Message) bool {
-	return Read(Append(nil, now, []presence.UserID{1}, m), now, func([]presence.UserID, actors.Message) {}) == Found{Bad: 1}
+	return readItems(appendFor(nil, now, []presence.UserID{1}, m), now, func([]presence.UserID, actors.Message) {}) == Found{Bad: 1}
 }
 
 func TestC3_invalid_messages(t *testing.T) {

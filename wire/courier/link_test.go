@@ -179,7 +179,7 @@ func FuzzLink(f *testing.F) {
 		return appendItem(nil, now, envelope{message: &actors.Resync{}, kind: actors.RoomKind}, make([]uint64, shortestList), &lists)
 	}
 	f.Add(item(), item())
-	for fragment := range fragments(Append(nil, now, []presence.UserID{1}, says(1, 1))) {
+	for fragment := range fragments(appendFor(nil, now, []presence.UserID{1}, says(1, 1))) {
 		f.Add(fragment, fragment)
 	}
 	f.Fuzz(func(t *testing.T, first, second []byte) {

@@ -20,7 +20,10 @@ type end struct {
 	resyncs int
 }
 
-func (e *end) Resync(presence.Node) { e.resyncs++ }
+func (e *end) Resync(with presence.Node) {
+	e.resyncs++
+	e.Courier.Resync(with)
+}
 
 // Two nodes over links in memory: what arrives, what is lost, and who hears of it.
 func TestC6_losses_on_the_way(t *testing.T) {
@@ -29,7 +32,7 @@ func TestC6_losses_on_the_way(t *testing.T) {
 		var a, b end
 		for node, e := range map[presence.Node]*end{1: &a, 2: &b} {
 			var err error
-			e.Courier, err = New(Default(), func(to []presence.UserID, m actors.Message) { e.got = append(e.got, heard{to[0], m}) }, nil)
+			e.Courier, err = Open(Default(), func(d actors.Delivery) { e.got = append(e.got, heard{presence.UserID(d.To.ID), d.Message}) }, nil)
 			require.NoError(t, err)
 			e.Use(net.Open(node, e))
 		}

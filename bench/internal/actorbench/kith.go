@@ -57,7 +57,8 @@ func Kith(ctx context.Context, p *population.Population, o Options) (_ Result, e
 	newUser := func(id uint64, now time.Time) actors.Core {
 		return user.New(&users, presence.UserID(id), presence.Session(now.UnixMicro()))
 	}
-	r.host, err = host.New(cfg, host.Ports{Clients: clients, Loader: loader{people: p}}, map[actors.Kind]host.Factory{actors.UserKind: newUser}, metrics, nil)
+	specs := []host.Spec{{Kind: actors.UserKind, Placement: host.Sharded, New: newUser}}
+	r.host, err = host.Open(cfg, host.Ports{Clients: clients, Loader: loader{people: p}}, specs, metrics, nil)
 	if err != nil {
 		return Result{}, err
 	}
