@@ -1,7 +1,5 @@
 package redisbridge
 
-//lint:file-ignore SA1019 These tests also cover deprecated registry commands.
-
 import (
 	"context"
 	"strconv"
@@ -93,7 +91,7 @@ func slotMoves(t *testing.T, nodes []*process) {
 	for _, n := range []*process{to, from, nodes[(at+2)%len(nodes)]} {
 		require.NoError(t, n.raw(t).Do(ctx, "cluster", "setslot", slot, "node", id).Err())
 	}
-	for _, c := range []registry.Command{registry.NextSeq{Life: a, Room: "r"}, registry.Beat{Life: a}} {
+	for _, c := range []registry.Command{registry.Release{Life: a, Room: "r"}, registry.Beat{Life: a}} {
 		r := must[registry.Done](t, b, c)
 		require.Equal(t, registry.Missing, r.Code, "%T: its keys are elsewhere, and it finds that place", c)
 	}

@@ -1,7 +1,5 @@
 package redisbridge
 
-//lint:file-ignore SA1019 These tests also cover deprecated registry commands.
-
 import (
 	"context"
 	"testing"
@@ -22,7 +20,6 @@ func contract(t *testing.T, open opener) {
 	t.Helper()
 	registrytest.Run(t, open)
 	t.Run("ATombstoneKeepsItsAge", func(t *testing.T) { tombstoneAge(t, open) })
-	t.Run("APositionGoesWithItsPeer", func(t *testing.T) { positionGoes(t, open) })
 	t.Run("NothingOfAGuestStays", func(t *testing.T) { guestGoes(t, open) })
 	t.Run("AVersionIsWholeAnyway", func(t *testing.T) { largeVersions(t, open) })
 }
@@ -61,23 +58,8 @@ func tombstoneAge(t *testing.T, open opener) {
 	require.Equal(t, []bool{false}, give[registry.Tombstones](t, s, registry.Buried{Instances: []presence.Instance{dead.Instance}}).Buried)
 }
 
-func positionGoes(t *testing.T, open opener) {
-	s := open(t, registry.Default())
-	a := alive(t, s, "a")
-	room := give[registry.Pinned](t, s, registry.Pin{Life: a, Room: "r"}).Epoch
-	ok(t, s, registry.UpsertPeer{Life: a, Room: "r", Epoch: room, Peer: "p1", Guest: "g1", Version: 1})
-	ok(t, s, registry.PutPosition{Life: a, Room: "r", Peer: "p1", Version: 1, Position: []byte("there")})
-	ok(t, s, registry.UpsertPeer{Life: a, Room: "r", Epoch: room, Peer: "p2", Guest: "g1", Version: 2})
-	ok(t, s, registry.UpsertPeer{Life: a, Room: "r", Epoch: room, Peer: "p1", Guest: "g2", Version: 1})
-	peers := give[registry.PeerPage](t, s, registry.ReadPeers{Room: "r", Stale: 60_000}).Peers
-	require.Len(t, peers, 2)
-	for _, p := range peers {
-		require.Nil(t, p.Position, p.Peer)
-	}
-}
-
-// guestGoes looks at keys of which no command reads more than the rows name: data and
-// place of a guest that has left, moved or was replaced, and the hint of a room that
+// guestGoes looks at keys that no command reads: the data
+// of a guest that has left, moved or was replaced, and the hint of a room that
 // was given up.
 func guestGoes(t *testing.T, open opener) {
 	s := open(t, registry.Default()).(subject)
@@ -98,26 +80,18 @@ func guestGoes(t *testing.T, open opener) {
 	put.Guest, put.Version, put.Data = "g2", 2, []byte("two")
 	ok(t, s, put)
 	require.Equal(t, map[string]string{"g2": "two"}, data())
-	place := registry.PutPosition{Life: a, Room: "r", Peer: "p", Version: 2, Position: []byte("there")}
-	ok(t, s, place)
 	put.Peer, put.Version = "q", 3
 	ok(t, s, put)
-	require.Zero(t, there(s.keys.positions("r")))
-	place.Peer, place.Version = "q", 3
-	ok(t, s, place)
 	ok(t, s, registry.DeletePeer{Life: a, Room: "r", Peer: "q", Version: 3})
-	require.Zero(t, there(s.keys.positions("r")))
 	require.Empty(t, data())
 	dead := alive(t, s, "dead")
-	put.Life, put.Peer, place.Life, place.Peer = dead, "d", dead, "d"
+	put.Life, put.Peer = dead, "d"
 	ok(t, s, put)
-	ok(t, s, place)
 	tok := registry.Token(a.String() + ":1")
 	ok(t, s, registry.Acquire{Life: a, Token: tok})
 	ok(t, s, registry.Claim{Token: tok, Instance: dead.Instance, Expect: registry.Live})
 	reap := registry.Reap{Token: tok, Instance: dead.Instance, Items: []registry.Item{{Room: "r", Peer: "d"}}}
 	require.Equal(t, []registry.Code{registry.OK}, give[registry.Codes](t, s, reap).Codes)
-	require.Zero(t, there(s.keys.positions("r")))
 	require.Empty(t, data())
 	ok(t, s, registry.Release{Life: a, Room: "r", Epoch: room})
 	require.Zero(t, there(s.keys.pin("r")))

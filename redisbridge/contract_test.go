@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/testkit/servers"
+	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 	"github.com/kith-nearby/kith/registry/registrytest"
 )
@@ -69,13 +71,43 @@ func (s subject) Evict(k registrytest.Key) {
 			registrytest.RegistryKey: keys.registry(k.Instance.Name), registrytest.PulseKey: keys.heartbeat(k.Instance),
 			registrytest.VotesKey: keys.observed(k.Instance), registrytest.RoomIndexKey: keys.roomsOf(k.Instance),
 			registrytest.PeerIndexKey: keys.peersOf(k.Instance), registrytest.RoomKey: keys.room(k.Room),
-			registrytest.PeersKey: keys.peers(k.Room), registrytest.PositionsKey: keys.positions(k.Room),
-			registrytest.SeqKey: keys.seq(k.Room), registrytest.DeparturesKey: keys.left(),
+			registrytest.PeersKey: keys.peers(k.Room), registrytest.DeparturesKey: keys.left(),
 		}[k.Kind]
 		require.NotEmpty(s.tb, key)
 		err = s.raw.Unlink(ctx, key).Err()
 	}
 	require.NoError(s.tb, err)
+}
+
+func (s subject) PeersIn(room presence.RoomID) (all []registrytest.Peer) {
+	ctx := context.Background()
+	rows, err := s.raw.HGetAll(ctx, s.keys.peers(room)).Result()
+	require.NoError(s.tb, err)
+	data, err := s.raw.HGetAll(ctx, s.keys.guestState(room)).Result()
+	require.NoError(s.tb, err)
+	var d decoder
+	for id, row := range rows {
+		guest := strings.Fields(row)[1]
+		p := registrytest.Peer{Peer: presence.PeerID(id), Guest: presence.GuestID(guest), Data: bytesOf(data[guest])}
+		p.Owner, p.Version = d.peer(row)
+		all = append(all, p)
+	}
+	require.NoError(s.tb, d.err)
+	return all
+}
+
+func (s subject) Departures() (all []registrytest.Departure) {
+	entries, err := s.raw.XRange(context.Background(), s.keys.left(), "-", "+").Result()
+	require.NoError(s.tb, err)
+	var d decoder
+	for _, e := range entries {
+		all = append(all, registrytest.Departure{
+			Room: presence.RoomID(text(e.Values["room"])), Peer: presence.PeerID(text(e.Values["peer"])),
+			Guest: presence.GuestID(text(e.Values["guest"])), Owner: d.instance(text(e.Values["owner"])),
+		})
+	}
+	require.NoError(s.tb, d.err)
+	return all
 }
 
 func (s subject) PersistLease() {

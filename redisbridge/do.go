@@ -1,7 +1,5 @@
 package redisbridge
 
-//lint:file-ignore SA1019 The deprecated registry commands must keep working.
-
 import (
 	"context"
 	"errors"
@@ -72,8 +70,8 @@ func again(c registry.Command, err error) bool {
 func idempotent(c registry.Command) bool {
 	switch c.(type) {
 	case registry.Deregister, registry.Resign, registry.Reap, registry.Mend, registry.Finish,
-		registry.Release, registry.CloseRoom, registry.NextSeq, registry.DeletePeer:
-		return false // a second time they would answer otherwise, or count twice
+		registry.Release, registry.DeletePeer:
+		return false // a second time they would answer otherwise
 	}
 	return true
 }
@@ -142,26 +140,14 @@ func (b *bridge) carryOutRoom(ctx context.Context, s *server, c registry.Command
 	switch c := c.(type) {
 	case registry.Pin:
 		return b.pin(ctx, s, c)
-	case registry.Describe:
-		return b.describe(ctx, s, c)
 	case registry.Release:
 		return b.release(ctx, s, c)
-	case registry.CloseRoom:
-		return b.closeRoom(ctx, s, c)
-	case registry.NextSeq:
-		return b.nextSeq(ctx, s, c)
 	case registry.UpsertPeer:
 		return b.upsertPeer(ctx, s, c)
 	case registry.DeletePeer:
 		return b.deletePeer(ctx, s, c)
-	case registry.PutPosition:
-		return b.putPosition(ctx, s, c)
 	case registry.ReadRoom:
 		return b.readRoom(ctx, s, c)
-	case registry.ReadPeers:
-		return b.readPeers(ctx, s, c)
-	case registry.Departures:
-		return b.departures(ctx, s, c)
 	}
 	return nil, oursf("%T is not a Redis command", c)
 }

@@ -22,13 +22,11 @@ import (
 //	{live}:instance:<name#epoch>         string, ttl           there while it beats; for people and their tools
 //	{live}:instance:<name#epoch>:rooms   set, none             index: rooms stamped with it
 //	{live}:instance:<name#epoch>:peers   set, none             index: room/peer stamped with it
-//	{live}:room:<id>                     hash, none            owner (the stamp), epoch, made, meta, closed, released
+//	{live}:room:<id>                     hash, none            owner (the stamp), epoch, made, meta, released
 //	{live}:roomInstance:<id>             string, 2 × stale     hint: who owns it; that it lapsed means nothing
 //	{live}:roomPeers:<id>                hash, none            peer → version, guest and owner (its stamp)
 //	{live}:roomGuests:<id>               hash, none            guest → peer
 //	{live}:guestState:<id>               hash, none            guest → data
-//	{live}:roomPositions:<id>            hash, none            peer → last position
-//	{live}:roomSeq:<id>                  string, none          count of messages
 //	{live}:reaper:leader                 string, lease         token of whoever leads
 //	{live}:reaper:epoch                  string, none          its term
 //	{live}:tombstones                    zset, none            name#epoch, scored with TIME; Bury drops old ones
@@ -91,12 +89,10 @@ func (k keys) pin(id presence.RoomID) string        { return k.live + "roomInsta
 func (k keys) peers(id presence.RoomID) string      { return k.live + "roomPeers:" + string(id) }
 func (k keys) guests(id presence.RoomID) string     { return k.live + "roomGuests:" + string(id) }
 func (k keys) guestState(id presence.RoomID) string { return k.live + "guestState:" + string(id) }
-func (k keys) positions(id presence.RoomID) string  { return k.live + "roomPositions:" + string(id) }
-func (k keys) seq(id presence.RoomID) string        { return k.live + "roomSeq:" + string(id) }
 
 // all are the keys of a room, the row first.
 func (k keys) all(id presence.RoomID) []string {
-	return []string{k.room(id), k.pin(id), k.peers(id), k.guests(id), k.guestState(id), k.positions(id), k.seq(id)}
+	return []string{k.room(id), k.pin(id), k.peers(id), k.guests(id), k.guestState(id)}
 }
 
 func (k keys) leader() string     { return k.live + "reaper:leader" }
@@ -131,7 +127,7 @@ func (k keys) parse(key string) found {
 	}
 	family, id, _ := strings.Cut(rest, ":")
 	switch family {
-	case "room", "roomPeers", "roomGuests", "guestState", "roomPositions", "roomSeq":
+	case "room", "roomPeers", "roomGuests", "guestState":
 		room := presence.RoomID(id)
 		if _, err := presence.ParseRoomID(followlink.ID(room)); err != nil {
 			return found{}

@@ -1,7 +1,5 @@
 package redisbridge
 
-//lint:file-ignore SA1019 These tests also cover deprecated registry commands.
-
 import (
 	"context"
 	"maps"
@@ -120,7 +118,7 @@ func purge(t *testing.T, p *process, round int) map[string]int {
 		round, filled.Round(time.Millisecond), counts[false], counts[true], took.Round(time.Millisecond), commands, worst.Round(time.Microsecond),
 		answered, late.Round(time.Microsecond), slow)
 	// What is left is of the living: no key names the dead one but its tombstone.
-	require.Len(t, must[registry.Departed](t, b, registry.Departures{}).Departures, registry.MaxPage)
+	require.EqualValues(t, purgedPeers, raw.XLen(ctx, b.keys.left()).Val())
 	for _, k := range (subject{b, t, raw, pass}).every() {
 		require.NotContains(t, k, dead.String())
 		require.NotContains(t, k, "room")
@@ -192,7 +190,7 @@ func fill(t *testing.T, b *bridge, of registry.Life) {
 		in, peer := room(i%purgedRooms), "p"+strconv.Itoa(i)
 		none := k.peersOf(presence.Instance{})
 		calls = append(calls, call{"upsert_peer", []string{
-			k.registry(of.Name), k.tombstones(), k.room(in), k.peers(in), k.guests(in), k.guestState(in), k.positions(in),
+			k.registry(of.Name), k.tombstones(), k.room(in), k.peers(in), k.guests(in), k.guestState(in),
 			k.peersOf(of.Instance), none, none,
 		}, append(life(of), string(in), peer, "g"+strconv.Itoa(i), 1, "data", "", "", uint64(math.MaxUint64))})
 		if len(calls) == 500 {

@@ -216,7 +216,7 @@ func (b *bridge) lookRooms(ctx context.Context, s *server, c registry.LookRooms)
 	rows, peers := make([]*redis.SliceCmd, len(c.Rooms)), make([]*redis.IntCmd, len(c.Rooms))
 	err := s.pipe(ctx, func(p redis.Pipeliner) {
 		for i, id := range c.Rooms {
-			rows[i] = p.HMGet(ctx, b.keys.room(id), "epoch", "owner", "released", "closed")
+			rows[i] = p.HMGet(ctx, b.keys.room(id), "epoch", "owner", "released")
 			peers[i] = p.HLen(ctx, b.keys.peers(id))
 		}
 	})
@@ -227,47 +227,35 @@ func (b *bridge) lookRooms(ctx context.Context, s *server, c registry.LookRooms)
 	for i, id := range c.Rooms {
 		stamps[i].Room = id
 		cells := rows[i].Val()
-		if len(cells) < 4 || cells[0] == nil {
+		if len(cells) < 3 || cells[0] == nil {
 			continue
 		}
 		stamps[i] = registry.Stamp{
 			Room: id, Exists: true, Owner: d.instance(text(cells[1])), Peers: int(peers[i].Val()),
-			Released: d.millis(text(cells[2])), Closed: cells[3] != nil,
+			Released: d.millis(text(cells[2])),
 		}
 	}
 	return registry.Stamps{Rooms: stamps}, d.err
 }
 
 func (b *bridge) scanPeers(ctx context.Context, s *server, c registry.ScanPeers) (registry.Reply, error) {
-	rows, next, err := b.peerRows(ctx, s, c.Room, c.From)
+	var scan *redis.ScanCmd
+	err := s.pipe(ctx, func(p redis.Pipeliner) {
+		scan = p.HScan(ctx, b.keys.peers(c.Room), position(c.From), "", registry.MaxPage)
+	})
 	if err != nil {
 		return nil, err
 	}
-	page := registry.Page{Next: next}
-	for _, r := range rows {
+	var d decoder
+	fields, at := scan.Val()
+	page := registry.Page{Next: cursor(at)}
+	for pair := range slices.Chunk(fields, 2) {
+		owner, version := d.peer(pair[len(pair)-1])
 		page.Items = append(page.Items, registry.Stamped{
-			Item: registry.Item{Room: c.Room, Peer: r.Peer}, Owner: r.Owner, Mark: r.Version,
+			Item: registry.Item{Room: c.Room, Peer: presence.PeerID(pair[0])}, Owner: owner, Mark: version,
 		})
 	}
-	return page, nil
-}
-
-// peerRows reads a page of a room's peers, without data and positions.
-func (b *bridge) peerRows(ctx context.Context, s *server, room presence.RoomID, from registry.Cursor) ([]registry.Peer, registry.Cursor, error) {
-	var scan *redis.ScanCmd
-	err := s.pipe(ctx, func(p redis.Pipeliner) {
-		scan = p.HScan(ctx, b.keys.peers(room), position(from), "", registry.MaxPage)
-	})
-	if err != nil {
-		return nil, "", err
-	}
-	var d decoder
-	page, at := scan.Val()
-	rows := make([]registry.Peer, 0, len(page)/2)
-	for pair := range slices.Chunk(page, 2) {
-		rows = append(rows, d.peer(presence.PeerID(pair[0]), pair[len(pair)-1]))
-	}
-	return rows, cursor(at), d.err
+	return page, d.err
 }
 
 func (b *bridge) scanIndex(ctx context.Context, s *server, c registry.ScanIndex) (registry.Reply, error) {

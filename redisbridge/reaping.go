@@ -61,7 +61,7 @@ func (b *bridge) reap(ctx context.Context, s *server, c registry.Reap) (registry
 		if i.Peer != "" && stamp != "" {
 			return call{"reap_peer", []string{
 				k.leader(), k.tombstones(), k.peersOf(c.Instance),
-				k.peers(i.Room), k.guests(i.Room), k.guestState(i.Room), k.positions(i.Room), k.left(),
+				k.peers(i.Room), k.guests(i.Room), k.guestState(i.Room), k.left(),
 			}, []any{string(c.Token), stamp, entry(i), string(i.Peer), string(i.Room), registry.MaxDepartures}}
 		}
 		return call{

@@ -1,7 +1,5 @@
 package redisbridge
 
-//lint:file-ignore SA1019 These tests also cover deprecated registry commands.
-
 import (
 	"context"
 	"testing"
@@ -30,8 +28,6 @@ func TestRB3_a_connection_that_is_refused_is_no_answer(t *testing.T) {
 		registry.ScanIndex{Instance: someone.Instance},
 		registry.Buried{Instances: []presence.Instance{someone.Instance}},
 		registry.ReadRoom{Room: "r"},
-		registry.ReadPeers{Room: "r"},
-		registry.Departures{},
 		registry.Beat{Life: someone},
 		registry.Acquire{Life: someone, Token: "t"},
 	}

@@ -1,7 +1,5 @@
 package redisbridge
 
-//lint:file-ignore SA1019 These tests also cover deprecated registry commands.
-
 import (
 	"bufio"
 	"context"
@@ -48,16 +46,10 @@ var every = []registry.Command{
 	registry.Finish{Token: "t", Instance: someone.Instance},
 	registry.Bury{Token: "t"},
 	registry.Pin{Life: someone, Room: "r"},
-	registry.Describe{Life: someone, Room: "r"},
 	registry.Release{Life: someone, Room: "r"},
-	registry.CloseRoom{Life: someone, Room: "r"},
-	registry.NextSeq{Life: someone, Room: "r"},
 	registry.UpsertPeer{Life: someone, Room: "r", Peer: "p", Guest: "g"},
 	registry.DeletePeer{Life: someone, Room: "r", Peer: "p"},
-	registry.PutPosition{Life: someone, Room: "r", Peer: "p"},
 	registry.ReadRoom{Room: "r"},
-	registry.ReadPeers{Room: "r"},
-	registry.Departures{},
 }
 
 // brief are durations with a deadline of 150 ms.
@@ -307,7 +299,7 @@ func TestRB3_a_server_that_refuses(t *testing.T) {
 // mayBeEmpty says whether an answer without error is one to c, about nothing.
 func mayBeEmpty(c registry.Command, answer string) bool {
 	switch c.(type) {
-	case registry.Votes, registry.Buried, registry.LookRooms, registry.ScanPeers, registry.ScanIndex, registry.Departures, registry.ReadPeers:
+	case registry.Votes, registry.Buried, registry.LookRooms, registry.ScanPeers, registry.ScanIndex:
 		return answer[0] != '-'
 	}
 	return false

@@ -32,15 +32,11 @@
 //	Register     begins a life for who is gone: see below
 //	Pin          Denied if it is over; another  nothing: OK with the epoch that a room that nobody owns
 //	             lives: Held                    stands, if that is after After  becomes its own; see Index
-//	Describe     Denied; Changed: owner         Changed: Epoch                  an older Meta; see No answer
-//	NextSeq      Denied; Changed: owner         Changed: Epoch                  a number is skipped
 //	Release      Denied; Changed: owner         Changed: Epoch                  nothing: Changed
-//	CloseRoom    Denied; Changed: owner         Changed: Epoch                  nothing: Changed
 //	UpsertPeer   Denied; Changed: Version       Changed: Version of the guest's one that has left is back;
 //	                                            peer, and of the peer; Missing: see Index
 //	                                            Epoch before the room was made
 //	DeletePeer   Denied; Changed: owner         Changed: Version                nothing: Missing
-//	PutPosition  Denied; Changed: owner         Changed: Version                an older place, until the next
 //	Reap         NotLeader: Token; Changed: it compares each row's owner, who is dead for good
 //	Mend         NotLeader: Token; it compares entry and row in one step
 //
@@ -51,9 +47,7 @@
 //
 // Epochs rise as long as Redis keeps them, or its TIME goes on. If it loses all its
 // data and its TIME is set back, those of one life rise still, by After; an
-// UpsertPeer to a room that was there before may then come into the new one. So what
-// is unique is a room with an epoch, and with both the number of a NextSeq. A room
-// whose last writes a failover has lost keeps neither its Meta nor its numbers.
+// UpsertPeer to a room that was there before may then come into the new one.
 //
 // registrytest has each of these (suite_late.go, and Differ says everything again at
 // any time), and actors/actorstest/stage has histories of them.
@@ -67,52 +61,39 @@
 // Take a room, free or another's:
 //
 //  1. Pin with After = the latest, as of sending. Nobody is served before OK, nor
-//     unless Standing.Serves. Held: Owner is who serves it. Busy: it is closed, or
-//     this node drains. Missing: this life is not in the registry, as after a loss;
-//     again once it is Serving. No answer: Pin again. Of two answers the greater epoch
-//     counts.
-//  2. ReadRoom and ReadPeers tell what the one before has left. Peers stay, and are
-//     whose connections hold them. Who finds no room there makes it: the Pin brings
-//     its Meta.
+//     unless Standing.Serves. Held: Owner is who serves it. Busy: this node drains.
+//     Missing: this life is not in the registry, as after a loss; again once it is
+//     Serving. No answer: Pin again. Of two answers the greater epoch counts.
+//  2. The peers that the owner before has left stay, and are whose connections hold them.
 //  3. Every command has Pinned.Epoch. Changed to one that has the present epoch: the
 //     room is another's now; it is dropped, and nothing of it deleted. Changed to one
 //     of an earlier epoch means nothing.
-//
-// No answer to Describe or NextSeq: it may yet be carried out. Where that matters,
-// Pin with After = the room's epoch first: that begins a new tenure, for which it is
-// too late. To what is repeated anyway (PutPosition) it does not matter.
 //
 // Put a peer in: ReadRoom, or the owner's word, gives Epoch; UpsertPeer with a
 // Version that is greater each time that the guest comes. Missing: there is no such
 // room, or it was lost and made anew: ReadRoom, and again; or this life is not in the
 // registry, as after a loss: again once it is Serving, as Pin. Changed: the guest is
 // elsewhere by now. A peer that leaves is deleted with the Version that it has. A
-// PeerID is one guest's for good, made anew for each that comes: DeletePeer and
-// PutPosition do not say whose it is.
+// PeerID is one guest's for good, made anew for each that comes: DeletePeer does not say
+// whose it is.
 //
-// Before Release or CloseRoom: stop serving. From then on the room is not held,
-// answer or not. Release or CloseRoom is said again until there is an answer other
-// than Denied; Busy of CloseRoom is said again once the last peer has left. Whoever
-// wants the room meanwhile takes it as any other, with After = the latest.
+// Before Release: stop serving. From then on the room is not held, answer or not.
+// Release is said again until there is an answer other than Denied. Whoever wants the
+// room meanwhile takes it as any other, with After = the latest.
 //
 // On Standing.Lost, in this order:
 //
 //  1. At once every room is unsure: it is not served.
 //  2. Pin each with After = its epoch. OK: a new tenure, into which nothing comes that
-//     is under way of the old one, whether the room was lost or not. Held or Busy: it
-//     is dropped.
-//  3. ReadRoom: the last Describe may be lost, or another had the room meanwhile and
-//     described it. Meta has to tell which is later (the epoch in which it was written,
-//     and a count, are enough): the later stands, and is described again if it is the
-//     one that was kept. Then the room is served again.
-//  4. UpsertPeer for each peer that is connected, as when it came.
-//  5. Index, as below: deletions may have been lost too.
+//     is under way of the old one, whether the room was lost or not. The room is served
+//     again. Held or Busy: it is dropped.
+//  3. UpsertPeer for each peer that is connected, as when it came.
+//  4. Index, as below: deletions may have been lost too.
 //
 // Index, on Lost, once a minute, and before Leave: ScanIndex, rooms and peers, each
-// until Next is "". A room that is not held: Release with Epoch = Mark, or
-// CloseRoom if this life had decided to close it: any other may be somebody's by now,
-// and an empty one that nobody owns is the reaper's. One that is held with a lesser
-// epoch than Mark: as on Lost. A peer that is not held: DeletePeer with Version = Mark.
+// until Next is "". A room that is not held: Release with Epoch = Mark; the reaper deletes
+// it once it is empty. One that is held with a lesser epoch than Mark: as on Lost. A peer
+// that is not held: DeletePeer with Version = Mark.
 // Left alone is what has Mark 0, which the reaper mends, and a room of which a Pin has
 // been asked and not answered. The latest is no less than any Mark of a room; Marks of
 // peers do not count. No page has more than 2 × MaxPage entries and no other command

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestParseCode_is_the_inverse_of_String(t *testing.T) {
@@ -46,26 +44,4 @@ func TestNames_are_all_there(t *testing.T) {
 	}
 	require.Equal(t, "goodbye", Goodbye.String())
 	require.Equal(t, "retired", Retired.String())
-}
-
-// The parts of a key have no slash, so no two departures share one.
-func TestDeparture_Key(t *testing.T) {
-	d := Departure{ID: "5-0", Room: "r", Peer: "p", Guest: "g", Owner: presence.Instance{Name: "n1", Epoch: 17}}
-	require.Equal(t, "r/p/n1#17", d.Key())
-	twice := d
-	twice.ID = "6-0"
-	require.Equal(t, d.Key(), twice.Key(), "the same departure, written twice")
-	keys := map[string]bool{d.Key(): true}
-	for _, change := range []func(d *Departure){
-		func(d *Departure) { d.Room = "r2" },
-		func(d *Departure) { d.Peer = "p2" },
-		func(d *Departure) { d.Owner.Name = "n11" },
-		func(d *Departure) { d.Owner.Epoch = 18 },
-		func(d *Departure) { d.Owner = presence.Instance{Name: "n", Epoch: 117} },
-	} {
-		other := d
-		change(&other)
-		require.False(t, keys[other.Key()], other.Key())
-		keys[other.Key()] = true
-	}
 }

@@ -63,7 +63,6 @@ type Stamp struct {
 	Owner    presence.Instance
 	Peers    int
 	Released presence.Millis // since when it has no owner; 0 = it has one
-	Closed   bool
 }
 
 // Stamps answers LookRooms, in the order asked for.

@@ -12,8 +12,8 @@ type (
 	// what is under way of the old one changes nothing any more. A room that another
 	// owns is taken over only if that released it, left, is superseded, has a
 	// tombstone, or beat last Takeover or longer ago; else Held. That there is no
-	// heartbeat entry of it is no reason. Busy: the room is closed, or Life would
-	// become its owner but is draining or has said goodbye.
+	// heartbeat entry of it is no reason. Busy: Life would become the owner, but
+	// is draining or has said goodbye.
 	//
 	// The epoch of a new tenure is max(stored + 1, row's + 1, After + 1, TIME in ms);
 	// stored is the greatest that any room or instance was given. So none comes
@@ -25,16 +25,6 @@ type (
 		Meta     []byte
 		Takeover presence.Millis
 	}
-	// Describe writes the meta data of a room that Life owns, in the tenure with
-	// that epoch; Changed if it does not. Reply: Done.
-	//
-	// Deprecated: Kith does not send this command. A room's metadata is stored in the database.
-	Describe struct {
-		Life
-		Room  presence.RoomID
-		Epoch uint64
-		Meta  []byte
-	}
 	// Release gives up a room that Life owns; Changed if it does not, or in another
 	// tenure. The room and its peers stay, for the next owner. Reply: Done.
 	Release struct {
@@ -42,33 +32,12 @@ type (
 		Room  presence.RoomID
 		Epoch uint64
 	}
-	// CloseRoom deletes a room that Life owns; Changed if it does not, or in another
-	// tenure. While peers are in it it is Busy: closed, so that nobody comes any
-	// more. Reply: Done.
-	//
-	// Deprecated: Kith does not send this command. Use Release; the reaper deletes empty rooms.
-	CloseRoom struct {
-		Life
-		Room  presence.RoomID
-		Epoch uint64
-	}
-	// NextSeq counts a message of a room that Life owns; Changed if it does not, or
-	// in another tenure. Reply: Done with Seq.
-	//
-	// Deprecated: Kith does not send this command. The room actor numbers its messages.
-	NextSeq struct {
-		Life
-		Room  presence.RoomID
-		Epoch uint64
-	}
 	// UpsertPeer puts a peer into a room, whoever owns the room. Version orders the
 	// peers of one guest, and the guests of one peer: a later one replaces what is
-	// there, whose row, position and index entry go first, whoever owned it; an
-	// earlier one is Changed, and so is another peer, or guest, with the same
-	// Version. The same peer again keeps its position, unless it is another guest's
-	// now. Missing also if there is no such room, or if it was made, or made anew,
-	// in a tenure after Epoch: it is not the one that is meant. Busy if it is closed.
-	// Reply: Done.
+	// there, whose row and index entry go first, whoever owned it; an earlier one is
+	// Changed, and so is another peer, or guest, with the same Version. Missing also
+	// if there is no such room, or if it was made, or made anew, in a tenure after
+	// Epoch: it is not the one that is meant. Reply: Done.
 	UpsertPeer struct {
 		Life
 		Room    presence.RoomID
@@ -87,37 +56,12 @@ type (
 		Peer    presence.PeerID
 		Version uint64
 	}
-	// PutPosition keeps the last position of a peer of Life; Changed if another owns
-	// it, or if its Version is another, Missing also if there is no such peer.
-	// Reply: Done.
-	//
-	// Deprecated: Kith does not send this command. The room actor keeps positions in memory.
-	PutPosition struct {
-		Life
-		Room     presence.RoomID
-		Peer     presence.PeerID
-		Version  uint64
-		Position []byte
-	}
 	// ReadRoom reads a room. Hidden: its owner has a tombstone, is superseded, has no
 	// heartbeat entry, or beat last Stale or longer ago. Reply: RoomRow.
 	ReadRoom struct {
 		Room  presence.RoomID
 		Stale presence.Millis
 	}
-	// ReadPeers reads about MaxPage peers, without those whose owner would hide a
-	// room. Reply: PeerPage.
-	ReadPeers struct {
-		Room  presence.RoomID
-		From  Cursor
-		Stale presence.Millis
-	}
-	// Departures reads what the reaper wrote of peers that it took out, at most
-	// MaxPage, after the one called After ("" = from the first kept). Reply:
-	// Departed.
-	//
-	// Deprecated: Kith does not send this command. The room actor expires silent peers.
-	Departures struct{ After string }
 )
 
 // Pinned answers Pin. Owner is set unless Code is Missing, Busy or Denied.
@@ -133,62 +77,18 @@ type Pinned struct {
 type RoomRow struct {
 	Exists  bool
 	Hidden  bool
-	Closed  bool
 	Owner   presence.Instance // zero = none
 	Address Addresses         // of the owner
 	Epoch   uint64            // of the last tenure
-	Seq     uint64            // of the last message
 	Peers   int
 	Meta    []byte
 }
 
-// Peer is one participant as Redis has it.
-type Peer struct {
-	Peer     presence.PeerID
-	Guest    presence.GuestID
-	Owner    presence.Instance
-	Version  uint64
-	Data     []byte
-	Position []byte // nil = none
-}
+func (Pin) command()        {}
+func (Release) command()    {}
+func (UpsertPeer) command() {}
+func (DeletePeer) command() {}
+func (ReadRoom) command()   {}
 
-// PeerPage answers ReadPeers.
-type PeerPage struct {
-	Next  Cursor
-	Peers []Peer
-}
-
-// Departure says that a peer is gone with its instance. The same may be written
-// twice; Key tells.
-type Departure struct {
-	ID    string // its place among all departures
-	Room  presence.RoomID
-	Peer  presence.PeerID
-	Guest presence.GuestID
-	Owner presence.Instance
-}
-
-// Key is the same for the same departure: room, peer and the owner's epoch.
-func (d Departure) Key() string {
-	return string(d.Room) + "/" + string(d.Peer) + "/" + d.Owner.String()
-}
-
-// Departed answers Departures.
-type Departed struct{ Departures []Departure }
-
-func (Pin) command()         {}
-func (Describe) command()    {}
-func (Release) command()     {}
-func (CloseRoom) command()   {}
-func (NextSeq) command()     {}
-func (UpsertPeer) command()  {}
-func (DeletePeer) command()  {}
-func (PutPosition) command() {}
-func (ReadRoom) command()    {}
-func (ReadPeers) command()   {}
-func (Departures) command()  {}
-
-func (Pinned) reply()   {}
-func (RoomRow) reply()  {}
-func (PeerPage) reply() {}
-func (Departed) reply() {}
+func (Pinned) reply()  {}
+func (RoomRow) reply() {}

@@ -404,7 +404,7 @@ func (c *chaos) reply(cmd registry.Command) registry.Reply {
 	case registry.LookRooms:
 		var s registry.Stamps
 		for range len(cmd.Rooms) {
-			st := registry.Stamp{Room: presence.RoomID(fmt.Sprint("r", c.n(9))), Exists: c.n(5) > 0, Peers: c.n(1), Closed: c.n(3) == 0}
+			st := registry.Stamp{Room: presence.RoomID(fmt.Sprint("r", c.n(9))), Exists: c.n(5) > 0, Peers: c.n(1)}
 			if c.n(2) > 0 {
 				st.Owner = someLife(c.n(14)).Instance
 			}

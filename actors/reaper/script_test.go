@@ -184,8 +184,8 @@ func (m *model) scriptRare(t *testing.T, verb string, args []string, answer *str
 	case "retire":
 		m.step(&actors.Retire{Ask: 9})
 		fmt.Fprintf(answer, "replies %v stopped %t\n", m.replies, m.stopped)
-	case "room": // "room r1 A#1|nobody [closed]"
-		st := &registry.Stamp{Room: presence.RoomID(args[0]), Closed: len(args) > 2, Released: m.time()}
+	case "room": // "room r1 A#1|nobody"
+		st := &registry.Stamp{Room: presence.RoomID(args[0]), Released: m.time()}
 		if args[1] != "nobody" {
 			st.Owner, st.Released = instances(t, args[1:2])[0], 0
 		}

@@ -24,7 +24,6 @@ type sweep struct {
 	index   []indexAt           // of instances that beat, to be read
 	ask     []presence.Instance // who may have a tombstone
 	free    []registry.Item     // rooms without owner and peers, long enough
-	closed  []registry.Item     // and closed ones, however long
 	kept    int                 // items of traces
 	vain    int                 // times in a row that its command failed
 }
@@ -71,8 +70,6 @@ func (t *turn) nextSlice() registry.Command {
 	switch {
 	case len(sw.ask) >= registry.MaxPage || (len(sw.ask) > 0 && sw.pageDone()):
 		return registry.Buried{Instances: head(sw.ask)}
-	case len(sw.closed) >= registry.MaxPage || (len(sw.closed) > 0 && sw.pageDone()):
-		return registry.Reap{Token: token, Items: head(sw.closed)}
 	case len(sw.free) >= registry.MaxPage || (len(sw.free) > 0 && sw.pageDone()):
 		return registry.Reap{Token: token, Items: head(sw.free), Age: t.cfg.roomAge()}
 	case len(sw.full) > 0:
@@ -192,11 +189,7 @@ func (t *turn) onTidied(o op, r registry.Reply) bool {
 		if !ok || c.Token != t.lease.token {
 			return ok
 		}
-		if c.Age == 0 {
-			sw.closed = drop(sw.closed, len(c.Items))
-		} else {
-			sw.free = drop(sw.free, len(c.Items))
-		}
+		sw.free = drop(sw.free, len(c.Items))
 		for n := 0; n < min(len(codes.Codes), len(c.Items)) && t.coded(codes.Codes[n]); n++ {
 			if codes.Codes[n] == registry.OK {
 				t.counts.rooms++
@@ -268,8 +261,6 @@ func (t *turn) onStamps(asked []presence.RoomID, stamps []registry.Stamp) {
 		case st.Owner != presence.Instance{}:
 			t.name(st.Owner, item)
 		case st.Peers > 0:
-		case st.Closed:
-			sw.closed = append(sw.closed, item)
 		case sw.server-st.Released >= t.cfg.roomAge():
 			sw.free = append(sw.free, item)
 		}

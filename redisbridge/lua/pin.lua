@@ -10,14 +10,11 @@ local code, state = refused(KEYS[1], KEYS[2], ARGV[1], ARGV[2], ARGV[3])
 if code then
   return {code, text(t)}
 end
-local r = redis.call('HMGET', KEYS[4], 'epoch', 'owner', 'closed')
+local r = redis.call('HMGET', KEYS[4], 'epoch', 'owner')
 local owner, own = r[2] or '', r[2] == ARGV[1]
 local function answer(is, registry, instanceEpoch, epoch)
   local a = addresses(registry, instanceEpoch)
   return {is, text(t), owner, a[1], a[2], a[3], epoch}
-end
-if r[3] then
-  return {'busy', text(t)}
 end
 if not own and owner ~= '' and owner ~= ARGV[4] then
   return {'again', text(t), owner}

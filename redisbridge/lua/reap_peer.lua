@@ -1,7 +1,7 @@
 -- Takes a peer out of a room that is stamped with a dead instance, and writes its
 -- departure.
 -- KEYS: 1 lease  2 tombstones  3 index of the instance's peers
---       4 peers of the room  5 guests  6 guests' state  7 positions  8 departures
+--       4 peers of the room  5 guests  6 guests' state  7 departures
 -- ARGV: 1 token  2 instance  3 entry of the index  4 peer  5 room  6 how many departures to keep
 -- Returns: {ok | notleader | changed | gone}
 if not leads(KEYS[1], ARGV[1]) then
@@ -17,9 +17,8 @@ if row then
   code = 'changed'
   if owner == ARGV[2] then
     code = 'ok'
-    redis.call('XADD', KEYS[8], 'MAXLEN', '~', ARGV[6], '*', 'room', ARGV[5], 'peer', ARGV[4], 'guest', guest, 'owner', owner)
+    redis.call('XADD', KEYS[7], 'MAXLEN', '~', ARGV[6], '*', 'room', ARGV[5], 'peer', ARGV[4], 'guest', guest, 'owner', owner)
     redis.call('HDEL', KEYS[4], ARGV[4])
-    redis.call('HDEL', KEYS[7], ARGV[4])
     if redis.call('HGET', KEYS[5], guest) == ARGV[4] then
       redis.call('HDEL', KEYS[5], guest)
       redis.call('HDEL', KEYS[6], guest)

@@ -1,21 +1,18 @@
 -- Puts a peer into a room. What the peer, and the guest, had before goes first.
 -- KEYS: 1 registry of the name  2 tombstones  3 room
---       4 peers of the room  5 guests  6 guests' state  7 positions  8 index of the caller's peers
---       9 index of the peers of whoever owns the peer's row  10 of whoever owns the guest's peer
+--       4 peers of the room  5 guests  6 guests' state  7 index of the caller's peers
+--       8 index of the peers of whoever owns the peer's row  9 of whoever owns the guest's peer
 -- ARGV: 1 instance  2 epoch  3 boot  4 room  5 peer  6 guest  7 version  8 data
 --       9 expected owner of the peer's row or ''  10 of the guest's peer or ''  11 epoch of the room that is meant
--- Returns: {ok | fenced | gone | busy | changed, TIME, and if fenced the epoch of another process or 0}, or {again, TIME, owner, owner}: expect those
+-- Returns: {ok | fenced | gone | changed, TIME, and if fenced the epoch of another process or 0}, or {again, TIME, owner, owner}: expect those
 local t = text(now())
 local code, other = refused(KEYS[1], KEYS[2], ARGV[1], ARGV[2], ARGV[3])
 if code then
   return {code, t, other}
 end
-local r = redis.call('HMGET', KEYS[3], 'made', 'closed')
-if not r[1] or later(r[1], ARGV[11]) then
+local made = redis.call('HGET', KEYS[3], 'made')
+if not made or later(made, ARGV[11]) then
   return {'gone', t}
-end
-if r[2] then
-  return {'busy', t}
 end
 local peer, guest, version = ARGV[5], ARGV[6], ARGV[7]
 local row = redis.call('HGET', KEYS[4], peer)
@@ -41,19 +38,12 @@ if (row and rowOwner ~= ARGV[9]) or (beforeOwner and beforeOwner ~= ARGV[10]) th
   return {'again', t, rowOwner or '', beforeOwner or ''}
 end
 -- What the guest had goes first; then what stood under this peer.
--- A place without a row is of a peer that was lost, and nobody's any more.
-if before and (beforeOwner or not beforeRow) then
-  redis.call('HDEL', KEYS[7], before)
-end
 if beforeOwner then
   redis.call('HDEL', KEYS[4], before)
-  redis.call('SREM', KEYS[10], ARGV[4] .. '/' .. before)
-end
-if rowGuest ~= guest then
-  redis.call('HDEL', KEYS[7], peer)
+  redis.call('SREM', KEYS[9], ARGV[4] .. '/' .. before)
 end
 if row then
-  redis.call('SREM', KEYS[9], ARGV[4] .. '/' .. peer)
+  redis.call('SREM', KEYS[8], ARGV[4] .. '/' .. peer)
   if rowGuest ~= guest and redis.call('HGET', KEYS[5], rowGuest) == peer then
     redis.call('HDEL', KEYS[5], rowGuest)
     redis.call('HDEL', KEYS[6], rowGuest)
@@ -62,5 +52,5 @@ end
 redis.call('HSET', KEYS[4], peer, version .. ' ' .. guest .. ' ' .. ARGV[1])
 redis.call('HSET', KEYS[5], guest, peer)
 redis.call('HSET', KEYS[6], guest, ARGV[8])
-redis.call('SADD', KEYS[8], ARGV[4] .. '/' .. peer)
+redis.call('SADD', KEYS[7], ARGV[4] .. '/' .. peer)
 return {'ok', t}

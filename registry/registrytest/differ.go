@@ -148,8 +148,7 @@ func (p *pair) both(command func(s *side) registry.Command) {
 
 func ofRooms(c registry.Command) bool {
 	switch c.(type) {
-	case registry.Pin, registry.Describe, registry.Release, registry.CloseRoom, registry.NextSeq,
-		registry.UpsertPeer, registry.DeletePeer, registry.PutPosition, registry.Reap, registry.Mend:
+	case registry.Pin, registry.Release, registry.UpsertPeer, registry.DeletePeer, registry.Reap, registry.Mend:
 		return true
 	}
 	return false
@@ -199,7 +198,7 @@ func (p *pair) step() {
 	}
 	steps := []func(){
 		p.register, p.register, p.beat, p.beat, p.ownEnd, p.lease, p.lease, p.lease, p.claim, p.claim, p.reap, p.reap, p.reap, p.mend, p.mend, p.finish,
-		p.pin, p.pin, p.pin, p.pin, p.owner, p.owner, p.upsert, p.upsert, p.upsert, p.upsert, p.upsert, p.ofPeer, p.ofPeer, p.ofPeer, p.ofPeer,
+		p.pin, p.pin, p.pin, p.pin, p.release, p.upsert, p.upsert, p.upsert, p.upsert, p.upsert, p.deletePeer, p.deletePeer,
 		p.read, p.lose, p.again, p.again, p.again, p.again,
 	}
 	steps[p.draw(len(steps), "step")]()
@@ -350,25 +349,20 @@ func (s *side) epochOfTenure(n int) uint64 {
 	return s.tenures[n-1]
 }
 
-// owner draws a command of a room's owner, mostly said by the owner in the tenure
-// that it has.
-func (p *pair) owner() {
+// release draws a Release, mostly said by the owner in the tenure that it has.
+func (p *pair) release() {
 	life, room, right, present := p.life(), p.room(), p.draw(3, "right") > 0, p.draw(4, "present") > 0
 	tenure := p.tenure()
-	which := p.draw(5, "command")
 	p.both(func(s *side) registry.Command {
 		x := life(s)
 		if n, ok := s.numbers[s.stamp(room).Owner]; ok && right {
 			x = s.lives[n]
 		}
-		if which == 4 {
-			which = 1 // messages are what there is most of
-		}
 		epoch := s.epochOfTenure(tenure)
 		if present {
 			epoch = s.epochOf(room)
 		}
-		return ownerCommands(x, room, epoch)[which]
+		return registry.Release{Life: x, Room: room, Epoch: epoch}
 	})
 }
 
@@ -390,11 +384,9 @@ func (p *pair) upsert() {
 	})
 }
 
-// ofPeer draws a command about a peer, mostly said by its owner.
-func (p *pair) ofPeer() {
-	life, room, id, right, position := p.life(), p.room(), p.peer(), p.draw(3, "right") > 0, p.draw(2, "position") == 0
-	p.n++
-	at := fmt.Appendf(nil, "place %d", p.n)
+// deletePeer draws a DeletePeer, mostly said by the peer's owner.
+func (p *pair) deletePeer() {
+	life, room, id, right := p.life(), p.room(), p.peer(), p.draw(3, "right") > 0
 	other, drawn := p.draw(4, "other") == 0, uint64(p.draw(6, "version"))
 	p.both(func(s *side) registry.Command {
 		x, version := life(s), drawn
@@ -406,24 +398,19 @@ func (p *pair) ofPeer() {
 				version = row.Mark
 			}
 		}
-		if position {
-			return registry.PutPosition{Life: x, Room: room, Peer: id, Version: version, Position: at}
-		}
 		return registry.DeletePeer{Life: x, Room: room, Peer: id, Version: version}
 	})
 }
 
 func (p *pair) read() {
 	room, stale := p.room(), p.limit()
-	switch p.draw(4, "read") {
+	switch p.draw(3, "read") {
 	case 0:
 		p.both(func(*side) registry.Command { return registry.List{} })
 	case 1:
 		p.both(func(*side) registry.Command { return registry.ReadRoom{Room: room, Stale: stale} })
 	case 2:
 		p.both(func(s *side) registry.Command { return registry.Votes{Of: s.known} })
-	case 3:
-		p.both(func(*side) registry.Command { return registry.Departures{} })
 	}
 }
 
@@ -459,6 +446,5 @@ func (p *pair) compare() {
 		all[i] = s.keyspace(s.read())
 	}
 	require.Equal(p.t, all[0], all[1])
-	p.both(func(*side) registry.Command { return registry.Departures{} })
 	p.both(func(s *side) registry.Command { return registry.Votes{Of: s.known} })
 }

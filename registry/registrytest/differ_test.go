@@ -52,9 +52,8 @@ func TestDiffer_draws_commands_that_end_in_every_way(t *testing.T) {
 		"Register": "ok", "Beat": "ok fenced gone", "Reassert": "ok fenced", "Leave": "ok fenced gone", "Deregister": "ok busy fenced gone",
 		"Publish": "ok fenced gone", "Acquire": "ok held", "Renew": "ok notleader", "Resign": "ok notleader", "Bury": "ok notleader",
 		"Claim": "ok changed notleader", "Reap": "ok changed gone busy notleader", "Mend": "ok changed notleader",
-		"Finish": "ok busy changed notleader", "Pin": "ok held busy fenced gone", "Describe": "ok changed fenced gone",
-		"Release": "ok changed fenced gone", "CloseRoom": "ok busy changed fenced gone", "NextSeq": "ok changed fenced gone",
-		"UpsertPeer": "ok changed busy fenced gone", "DeletePeer": "ok changed fenced gone", "PutPosition": "ok changed fenced gone",
+		"Finish": "ok busy changed notleader", "Pin": "ok held busy fenced gone", "Release": "ok changed fenced gone",
+		"UpsertPeer": "ok changed fenced gone", "DeletePeer": "ok changed fenced gone",
 	} {
 		for code := range strings.FieldsSeq(codes) {
 			require.NotZero(t, ends[command+" "+code], "%s %s\n%v", command, code, ends)

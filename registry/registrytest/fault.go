@@ -23,8 +23,6 @@ const (
 	RoomKey               // Room: the row; Instance: its owner
 	PeersKey              // Room: all rows of its peers
 	GuestsKey             // Room: all pointers of guests
-	PositionsKey          // Room: all positions
-	SeqKey                // Room: the count of messages
 	DeparturesKey         // all departures
 	EpochKey              // the greatest epoch that was given
 )
@@ -55,7 +53,7 @@ func (r *Redis) Flush() {
 	r.registry, r.beats, r.pulses = table[string, entry]{}, table[presence.Instance, presence.Millis]{}, table[presence.Instance, presence.Millis]{}
 	r.tombs, r.seen = table[presence.Instance, presence.Millis]{}, table[presence.Instance, published]{}
 	r.indexes, r.rooms = table[indexKey, *table[registry.Item, struct{}]]{}, table[presence.RoomID, *room]{}
-	r.epoch, r.leader, r.term, r.marker, r.departures = 0, lease{}, 0, "", departures{}
+	r.epoch, r.leader, r.term, r.marker, r.departures = 0, lease{}, 0, "", nil
 }
 
 // PersistLease takes the time to live from the lease, as an operator's SET does.
@@ -79,7 +77,7 @@ func (r *Redis) Keys() []Key {
 	add(r.holder() != "", Key{Kind: LeaseKey, Instance: holderOf(r.leader.token)})
 	add(r.term != 0, Key{Kind: TermKey})
 	add(r.epoch != 0, Key{Kind: EpochKey})
-	add(len(r.departures.kept) > 0, Key{Kind: DeparturesKey})
+	add(len(r.departures) > 0, Key{Kind: DeparturesKey})
 	for name, e := range r.registry.all {
 		add(true, Key{Kind: RegistryKey, Instance: presence.Instance{Name: name, Epoch: e.epoch}})
 	}
@@ -103,8 +101,6 @@ func (r *Redis) Keys() []Key {
 		add(rm.row.exists, Key{Kind: RoomKey, Room: id, Instance: rm.row.owner})
 		add(rm.peers.len() > 0, Key{Kind: PeersKey, Room: id})
 		add(rm.guests.len() > 0, Key{Kind: GuestsKey, Room: id})
-		add(rm.positions.len() > 0, Key{Kind: PositionsKey, Room: id})
-		add(rm.seq != 0, Key{Kind: SeqKey, Room: id})
 	}
 	return keys
 }
@@ -138,7 +134,7 @@ func (r *Redis) Evict(k Key) bool {
 	case RoomIndexKey, PeerIndexKey:
 		return r.indexes.del(s, indexKey{k.Instance, k.Kind == PeerIndexKey})
 	case DeparturesKey:
-		return len(swap(s, &r.departures, departures{}).kept) > 0
+		return len(swap(s, &r.departures, nil)) > 0
 	}
 	return r.evictOfRoom(k)
 }
@@ -156,10 +152,6 @@ func (r *Redis) evictOfRoom(k Key) bool {
 		had = clearTable(&r.shared, &rm.peers)
 	case GuestsKey:
 		had = clearTable(&r.shared, &rm.guests)
-	case PositionsKey:
-		had = clearTable(&r.shared, &rm.positions)
-	case SeqKey:
-		had = swap(&r.shared, &rm.seq, 0) != 0
 	}
 	r.tidy(k.Room, rm)
 	return had

@@ -2,6 +2,7 @@ package registrytest
 
 import (
 	"iter"
+	"slices"
 	"strings"
 
 	"github.com/kith-nearby/kith/presence"
@@ -67,13 +68,31 @@ func (r *Redis) Room(id presence.RoomID) RoomState {
 	return RoomState{rm.stamp(id), rm.row.epoch}
 }
 
+// Peer is one participant as Redis has it.
+type Peer struct {
+	Peer    presence.PeerID
+	Guest   presence.GuestID
+	Owner   presence.Instance
+	Version uint64
+	Data    []byte
+}
+
+// PeersIn returns the peers of one room.
+func (r *Redis) PeersIn(id presence.RoomID) (all []Peer) {
+	for i, p := range r.Peers() {
+		if i.Room == id {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
 // Peers returns each row of a peer, also in rooms without a row.
-func (r *Redis) Peers() iter.Seq2[registry.Item, registry.Peer] {
-	return func(yield func(registry.Item, registry.Peer) bool) {
+func (r *Redis) Peers() iter.Seq2[registry.Item, Peer] {
+	return func(yield func(registry.Item, Peer) bool) {
 		for id, rm := range r.rooms.all {
 			for peer, row := range rm.peers.all {
-				position, _ := rm.positions.get(peer)
-				p := registry.Peer{Peer: peer, Guest: row.guest, Owner: row.owner, Version: row.version, Data: row.data, Position: position}
+				p := Peer{Peer: peer, Guest: row.guest, Owner: row.owner, Version: row.version, Data: row.data}
 				if !yield(registry.Item{Room: id, Peer: peer}, p) {
 					return
 				}
@@ -82,26 +101,26 @@ func (r *Redis) Peers() iter.Seq2[registry.Item, registry.Peer] {
 	}
 }
 
-// Peer returns the row of one peer, without position, and whether there is one.
-func (r *Redis) Peer(i registry.Item) (registry.Peer, bool) {
+// Peer returns the row of one peer, and whether there is one.
+func (r *Redis) Peer(i registry.Item) (Peer, bool) {
 	rm, ok := r.rooms.get(i.Room)
 	if !ok {
-		return registry.Peer{}, false
+		return Peer{}, false
 	}
 	row, ok := rm.peers.get(i.Peer)
-	return registry.Peer{Peer: i.Peer, Guest: row.guest, Owner: row.owner, Version: row.version, Data: row.data}, ok
+	return Peer{Peer: i.Peer, Guest: row.guest, Owner: row.owner, Version: row.version, Data: row.data}, ok
 }
 
 // PeerOf returns the row of the peer that a guest points to, and whether there is
 // one.
-func (r *Redis) PeerOf(g GuestOf) (registry.Peer, bool) {
+func (r *Redis) PeerOf(g GuestOf) (Peer, bool) {
 	rm, ok := r.rooms.get(g.Room)
 	if !ok {
-		return registry.Peer{}, false
+		return Peer{}, false
 	}
 	id, ok := rm.guests.get(g.Guest)
 	if !ok {
-		return registry.Peer{}, false
+		return Peer{}, false
 	}
 	return r.Peer(registry.Item{Room: g.Room, Peer: id})
 }
@@ -125,19 +144,6 @@ func (r *Redis) Guests() iter.Seq2[GuestOf, presence.PeerID] {
 	}
 }
 
-// Positions returns the peer of each position kept.
-func (r *Redis) Positions() iter.Seq[registry.Item] {
-	return func(yield func(registry.Item) bool) {
-		for id, rm := range r.rooms.all {
-			for peer := range rm.positions.all {
-				if !yield(registry.Item{Room: id, Peer: peer}) {
-					return
-				}
-			}
-		}
-	}
-}
-
 // Indexed returns each entry of an index, with whose index it is.
 func (r *Redis) Indexed() iter.Seq2[presence.Instance, registry.Item] {
 	return func(yield func(presence.Instance, registry.Item) bool) {
@@ -151,16 +157,16 @@ func (r *Redis) Indexed() iter.Seq2[presence.Instance, registry.Item] {
 	}
 }
 
-// Departed returns each departure kept, oldest first, without its ID.
-func (r *Redis) Departed() iter.Seq[registry.Departure] {
-	return func(yield func(registry.Departure) bool) {
-		for _, d := range r.departures.kept {
-			if !yield(d.Departure) {
-				return
-			}
-		}
-	}
+// Departure says that the reaper has removed a peer of a dead instance.
+type Departure struct {
+	Room  presence.RoomID
+	Peer  presence.PeerID
+	Guest presence.GuestID
+	Owner presence.Instance
 }
+
+// Departures returns the stream of departures, oldest first.
+func (r *Redis) Departures() []Departure { return slices.Clone(r.departures) }
 
 // Named returns each place where an instance is named, but for tombstones and
 // departures, which outlive it: the keys whose Instance it is, and PeersKey for

@@ -11,7 +11,7 @@ import (
 	"github.com/kith-nearby/kith/registry"
 )
 
-// keyspace is all that commands can read, sorted.
+// keyspace is all that can be read, sorted.
 type keyspace struct {
 	marker string
 	holder registry.Token
@@ -20,13 +20,14 @@ type keyspace struct {
 	rooms  []roomSpace
 	index  []registry.Stamped
 	buried []bool // of the instances that the fixture knows
+	left   []Departure
 }
 
-// roomSpace is all that commands can read of a room.
+// roomSpace is all that can be read of a room.
 type roomSpace struct {
 	stamp  registry.Stamp
 	row    registry.RoomRow
-	peers  []registry.Peer // that are not hidden
+	peers  []Peer
 	owners []registry.Stamped
 }
 
@@ -38,7 +39,7 @@ const maxPages = 200
 func (s *fixture) read() keyspace {
 	s.t.Helper()
 	l := s.do(registry.List{}).(registry.Listing)
-	k := keyspace{marker: l.Marker, holder: l.Holder, rows: l.Rows}
+	k := keyspace{marker: l.Marker, holder: l.Holder, rows: l.Rows, left: s.Departures()}
 	swept := s.sweep()
 	k.names = swept.Rows
 	for _, id := range swept.Rooms {
@@ -85,15 +86,9 @@ func unique[T comparable](all []T, compare func(a, b T) int) []T {
 	return slices.Compact(all)
 }
 
-func (s *fixture) peers(id presence.RoomID) []registry.Peer {
-	s.t.Helper()
-	var all []registry.Peer
-	pages(s.t, func(from registry.Cursor) registry.Cursor {
-		p := s.do(registry.ReadPeers{Room: id, From: from, Stale: hour}).(registry.PeerPage)
-		all = append(all, p.Peers...)
-		return p.Next
-	})
-	slices.SortFunc(all, func(a, b registry.Peer) int { return strings.Compare(string(a.Peer), string(b.Peer)) })
+func (s *fixture) peers(id presence.RoomID) []Peer {
+	all := s.PeersIn(id)
+	slices.SortFunc(all, func(a, b Peer) int { return cmp.Compare(a.Peer, b.Peer) })
 	return all
 }
 
@@ -134,19 +129,4 @@ func pages(t tb, read func(registry.Cursor) registry.Cursor) {
 		}
 	}
 	require.Fail(t, "a paged reading does not end")
-}
-
-// departed reads all departures kept.
-func (s *fixture) departed() []registry.Departure {
-	s.t.Helper()
-	var all []registry.Departure
-	for after := ""; ; {
-		some := s.do(registry.Departures{After: after}).(registry.Departed).Departures
-		if len(some) == 0 {
-			return all
-		}
-		require.LessOrEqual(s.t, len(some), registry.MaxPage)
-		all = append(all, some...)
-		after = some[len(some)-1].ID
-	}
 }

@@ -66,8 +66,6 @@ func (s *side) reply(c registry.Command, reply registry.Reply) any {
 		return s.roomRow(r)
 	case registry.Voted:
 		return s.votes(r)
-	case registry.Departed:
-		return s.gone(r)
 	}
 	return reply
 }
@@ -120,15 +118,6 @@ func (s *side) votes(v registry.Voted) registry.Voted {
 	return all
 }
 
-func (s *side) gone(d registry.Departed) registry.Departed {
-	var all registry.Departed
-	for _, one := range d.Departures {
-		one.ID, one.Owner = "", s.instance(one.Owner)
-		all.Departures = append(all.Departures, one)
-	}
-	return all
-}
-
 func (s *side) stamped(items []registry.Stamped) []registry.Stamped {
 	var all []registry.Stamped
 	for _, i := range items {
@@ -144,6 +133,9 @@ func (s *side) stamped(items []registry.Stamped) []registry.Stamped {
 // keyspace makes all that can be read comparable.
 func (s *side) keyspace(k keyspace) keyspace {
 	k.holder, k.rows, k.names, k.index = s.token(k.holder), s.rows(k.rows), s.rows(k.names), s.stamped(k.index)
+	for i := range k.left {
+		k.left[i].Owner = s.instance(k.left[i].Owner)
+	}
 	for i := range k.rooms {
 		r := &k.rooms[i]
 		r.stamp.Owner, r.stamp.Released = s.instance(r.stamp.Owner), when(r.stamp.Released)

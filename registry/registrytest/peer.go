@@ -11,12 +11,8 @@ func (r *Redis) upsertPeer(c registry.UpsertPeer) registry.Done {
 		return d
 	}
 	rm, ok := r.rooms.get(c.Room)
-	switch {
-	case !ok || !rm.row.exists || rm.row.made > c.Epoch:
+	if !ok || !rm.row.exists || rm.row.made > c.Epoch {
 		d.Code = registry.Missing
-		return d
-	case rm.row.closed:
-		d.Code = registry.Busy
 		return d
 	}
 	old, ok := rm.peers.get(c.Peer)
@@ -35,16 +31,10 @@ func (r *Redis) upsertPeer(c registry.UpsertPeer) registry.Done {
 			r.dropPeer(rm, registry.Item{Room: c.Room, Peer: before}, old)
 			r.unindex(old.owner, registry.Item{Room: c.Room, Peer: before})
 		}
-		if !ok {
-			rm.positions.del(&r.shared, before)
-		}
 	}
 	item := registry.Item{Room: c.Room, Peer: c.Peer}
 	if at, _ := rm.guests.get(old.guest); ok && old.guest != c.Guest && at == c.Peer {
 		rm.guests.del(&r.shared, old.guest)
-	}
-	if !ok || old.guest != c.Guest {
-		rm.positions.del(&r.shared, c.Peer) // also if the row was lost: it is another's place
 	}
 	if ok && old.owner != c.Instance {
 		r.unindex(old.owner, item)
@@ -60,7 +50,6 @@ func (r *Redis) upsertPeer(c registry.UpsertPeer) registry.Done {
 // caller's, since it goes last.
 func (r *Redis) dropPeer(rm *room, i registry.Item, p peerRow) {
 	rm.peers.del(&r.shared, i.Peer)
-	rm.positions.del(&r.shared, i.Peer)
 	if at, ok := rm.guests.get(p.guest); ok && at == i.Peer {
 		rm.guests.del(&r.shared, p.guest)
 	}
@@ -70,7 +59,7 @@ func (r *Redis) dropPeer(rm *room, i registry.Item, p peerRow) {
 
 // tidy drops a room of which no key is left.
 func (r *Redis) tidy(id presence.RoomID, rm *room) {
-	if !rm.row.exists && rm.seq == 0 && rm.peers.len() == 0 && rm.guests.len() == 0 && rm.positions.len() == 0 {
+	if !rm.row.exists && rm.peers.len() == 0 && rm.guests.len() == 0 {
 		r.rooms.del(&r.shared, id)
 	}
 }
@@ -107,46 +96,4 @@ func (r *Redis) deletePeer(c registry.DeletePeer) registry.Done {
 		r.unindex(c.Instance, i)
 	}
 	return d
-}
-
-func (r *Redis) putPosition(c registry.PutPosition) registry.Done {
-	rm, p, d := r.ownPeer(c.Life, registry.Item{Room: c.Room, Peer: c.Peer})
-	if d.Code == registry.OK && p.version != c.Version {
-		d.Code = registry.Changed
-	}
-	if d.Code == registry.OK {
-		rm.positions.set(&r.shared, c.Peer, c.Position)
-		r.wrote(Write{Change: PositionPut, Room: c.Room, Peer: c.Peer, After: c.Instance})
-	}
-	return d
-}
-
-// departures is a stream, bounded.
-type departures struct {
-	kept   []departed
-	ms, no uint64 // the place of the latest
-}
-
-type departed struct {
-	ms, no uint64
-	registry.Departure
-}
-
-// depart appends to the stream. Places only rise, as in a Redis stream: the time,
-// or that of the latest if time went back, and a count.
-func (r *Redis) depart(d registry.Departure) {
-	s := &r.departures
-	if r.keep > 0 {
-		ms, no := s.ms, s.no
-		r.undo(func() { s.kept, s.ms, s.no = s.kept[:len(s.kept)-1], ms, no })
-	}
-	if now := uint64(max(r.Now, 0)); now > s.ms {
-		s.ms, s.no = now, 0
-	} else {
-		s.no++
-	}
-	if len(s.kept) >= registry.MaxDepartures+registry.MaxDepartures/10 {
-		s.kept = append(s.kept[:0], s.kept[len(s.kept)-registry.MaxDepartures:]...)
-	}
-	s.kept = append(s.kept, departed{s.ms, s.no, d})
 }

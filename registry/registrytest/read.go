@@ -2,11 +2,8 @@ package registrytest
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"sort"
 	"strconv"
-	"strings"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
@@ -120,7 +117,7 @@ func (r *Redis) lookRooms(c registry.LookRooms) registry.Stamps {
 
 func (rm *room) stamp(id presence.RoomID) registry.Stamp {
 	return registry.Stamp{
-		Room: id, Exists: rm.row.exists, Owner: rm.row.owner, Peers: rm.peers.len(), Released: rm.row.released, Closed: rm.row.closed,
+		Room: id, Exists: rm.row.exists, Owner: rm.row.owner, Peers: rm.peers.len(), Released: rm.row.released,
 	}
 }
 
@@ -187,45 +184,7 @@ func (r *Redis) readRoom(c registry.ReadRoom) registry.RoomRow {
 		return registry.RoomRow{}
 	}
 	return registry.RoomRow{
-		Exists: true, Hidden: r.hidden(rm.row.owner, c.Stale), Closed: rm.row.closed, Owner: rm.row.owner,
-		Address: r.address(rm.row.owner), Epoch: rm.row.epoch, Seq: rm.seq, Peers: rm.peers.len(), Meta: rm.row.meta,
+		Exists: true, Hidden: r.hidden(rm.row.owner, c.Stale), Owner: rm.row.owner,
+		Address: r.address(rm.row.owner), Epoch: rm.row.epoch, Peers: rm.peers.len(), Meta: rm.row.meta,
 	}
-}
-
-func (r *Redis) readPeers(c registry.ReadPeers) registry.PeerPage {
-	var p registry.PeerPage
-	rm, ok := r.rooms.get(c.Room)
-	if !ok {
-		return p
-	}
-	p.Next = next(rm.peers.page(number(c.From), registry.MaxPage, func(id presence.PeerID, row peerRow) {
-		if r.hidden(row.owner, c.Stale) {
-			return
-		}
-		position, _ := rm.positions.get(id)
-		p.Peers = append(p.Peers, registry.Peer{
-			Peer: id, Guest: row.guest, Owner: row.owner, Version: row.version, Data: row.data, Position: position,
-		})
-	}))
-	return p
-}
-
-func (r *Redis) readDepartures(c registry.Departures) registry.Departed {
-	var d registry.Departed
-	ms, no := place(c.After)
-	kept := r.departures.kept
-	from := 0
-	if c.After != "" {
-		from = sort.Search(len(kept), func(i int) bool { return kept[i].ms > ms || kept[i].ms == ms && kept[i].no > no })
-	}
-	for _, one := range kept[from:min(from+registry.MaxPage, len(kept))] {
-		one.ID = fmt.Sprintf("%d-%d", one.ms, one.no)
-		d.Departures = append(d.Departures, one.Departure)
-	}
-	return d
-}
-
-func place(id string) (ms, no uint64) {
-	a, b, _ := strings.Cut(id, "-")
-	return number(registry.Cursor(a)), number(registry.Cursor(b))
 }

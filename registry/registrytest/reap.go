@@ -91,7 +91,7 @@ func (r *Redis) reapPeer(rm *room, i registry.Item, dead presence.Instance) regi
 	case p.owner != dead:
 		return registry.Changed
 	}
-	r.depart(registry.Departure{Room: i.Room, Peer: i.Peer, Guest: p.guest, Owner: dead})
+	swap(&r.shared, &r.departures, append(r.departures, Departure{Room: i.Room, Peer: i.Peer, Guest: p.guest, Owner: dead}))
 	r.wrote(Write{Change: PeerDeparted, Room: i.Room, Peer: i.Peer, Guest: p.guest, Before: dead})
 	r.dropPeer(rm, i, p)
 	return registry.OK

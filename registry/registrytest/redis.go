@@ -37,7 +37,7 @@ type Redis struct {
 	leader     lease
 	term       uint64
 	marker     string
-	departures departures
+	departures []Departure
 }
 
 // entry is what the registry has of a name.
@@ -67,19 +67,16 @@ type indexKey struct {
 	peers bool
 }
 
-// room is the seven keys of a room.
+// room is the keys of a room.
 type room struct {
-	row       roomRow
-	peers     table[presence.PeerID, peerRow]
-	guests    table[presence.GuestID, presence.PeerID]
-	positions table[presence.PeerID, []byte]
-	seq       uint64
+	row    roomRow
+	peers  table[presence.PeerID, peerRow]
+	guests table[presence.GuestID, presence.PeerID]
 }
 
 // roomRow is a room without what is in it.
 type roomRow struct {
 	exists   bool
-	closed   bool
 	owner    presence.Instance
 	epoch    uint64 // of the last tenure
 	made     uint64 // of the first since there is this row
@@ -151,20 +148,12 @@ func (r *Redis) do(c registry.Command) registry.Reply {
 		return r.bury(c)
 	case registry.Pin:
 		return r.pin(c)
-	case registry.Describe:
-		return r.describe(c)
 	case registry.Release:
 		return r.release(c)
-	case registry.CloseRoom:
-		return r.closeRoom(c)
-	case registry.NextSeq:
-		return r.nextSeq(c)
 	case registry.UpsertPeer:
 		return r.upsertPeer(c)
 	case registry.DeletePeer:
 		return r.deletePeer(c)
-	case registry.PutPosition:
-		return r.putPosition(c)
 	}
 	return r.read(c)
 }
@@ -187,10 +176,6 @@ func (r *Redis) read(c registry.Command) registry.Reply {
 		return r.buried(c)
 	case registry.ReadRoom:
 		return r.readRoom(c)
-	case registry.ReadPeers:
-		return r.readPeers(c)
-	case registry.Departures:
-		return r.readDepartures(c)
 	}
 	panic(fmt.Sprintf("%T does not reach Redis", c))
 }

@@ -43,7 +43,7 @@ func dump(r *Redis) map[string]bool {
 	}
 	for room := range r.Rooms() {
 		rm, _ := r.rooms.get(room.Room)
-		add("room %v %v %v", room, rm.row, rm.seq)
+		add("room %v %v", room, rm.row)
 	}
 	for i, p := range r.Peers() {
 		add("peer %v %v", i, p)
@@ -51,13 +51,10 @@ func dump(r *Redis) map[string]bool {
 	for g, p := range r.Guests() {
 		add("guest %v %v", g, p)
 	}
-	for i := range r.Positions() {
-		add("position %v", i)
-	}
 	for x, i := range r.Indexed() {
 		add("index %v %v", x, i)
 	}
-	for d := range r.Departed() {
+	for _, d := range r.Departures() {
 		add("departed %v", d)
 	}
 	add("%v %v %v %v", r.Holder(), r.Term(), r.Marker(), r.epoch)
@@ -256,9 +253,6 @@ func TestRedis_indexes_agree_with_rows(t *testing.T) {
 			}
 			require.Equal(t, want, got)
 			require.Equal(t, guests, pointers)
-			for i := range r.Positions() {
-				require.Contains(t, peers, i)
-			}
 		})
 	})
 }

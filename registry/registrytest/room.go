@@ -13,10 +13,7 @@ func (r *Redis) pin(c registry.Pin) registry.Pinned {
 	rm, ok := r.rooms.get(c.Room)
 	why := Unowned
 	if ok && rm.row.exists {
-		switch {
-		case rm.row.closed:
-			return registry.Pinned{Code: registry.Busy, Now: r.Now}
-		case rm.row.owner == c.Instance:
+		if rm.row.owner == c.Instance {
 			if rm.row.epoch <= c.After {
 				r.tenure(rm, c)
 			}
@@ -104,46 +101,11 @@ func (r *Redis) owned(life registry.Life, id presence.RoomID, epoch uint64) (*ro
 	return rm, d
 }
 
-func (r *Redis) describe(c registry.Describe) registry.Done {
-	rm, d := r.owned(c.Life, c.Room, c.Epoch)
-	if rm != nil {
-		row := rm.row
-		row.meta = c.Meta
-		swap(&r.shared, &rm.row, row)
-	}
-	return d
-}
-
 func (r *Redis) release(c registry.Release) registry.Done {
 	rm, d := r.owned(c.Life, c.Room, c.Epoch)
 	if rm != nil {
 		r.disown(c.Room, rm)
 		r.unindex(c.Instance, registry.Item{Room: c.Room})
-	}
-	return d
-}
-
-func (r *Redis) closeRoom(c registry.CloseRoom) registry.Done {
-	rm, d := r.owned(c.Life, c.Room, c.Epoch)
-	switch {
-	case rm == nil:
-	case rm.peers.len() > 0:
-		row := rm.row
-		row.closed = true
-		swap(&r.shared, &rm.row, row)
-		d.Code = registry.Busy
-	default:
-		r.deleteRoom(c.Room)
-		r.unindex(c.Instance, registry.Item{Room: c.Room})
-	}
-	return d
-}
-
-func (r *Redis) nextSeq(c registry.NextSeq) registry.Done {
-	rm, d := r.owned(c.Life, c.Room, c.Epoch)
-	if rm != nil {
-		swap(&r.shared, &rm.seq, rm.seq+1)
-		d.Seq = rm.seq
 	}
 	return d
 }

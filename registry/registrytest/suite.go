@@ -25,6 +25,10 @@ type Subject interface {
 	Evict(k Key)
 	// PersistLease takes the time to live from the lease.
 	PersistLease()
+	// PeersIn reads the peers of a room, in any order. No command returns their guests and data.
+	PeersIn(room presence.RoomID) []Peer
+	// Departures reads the stream that the reaper writes, oldest first.
+	Departures() []Departure
 }
 
 type group struct {
@@ -185,6 +189,17 @@ func (s *fixture) pin(life registry.Life, room presence.RoomID) registry.Pinned 
 	require.Equal(s.t, registry.OK.String(), p.Code.String())
 	require.Equal(s.t, life.Instance, p.Owner)
 	return p
+}
+
+// remove deletes a room without peers: its owner releases it, and the leader reaps it.
+func (s *fixture) remove(owner registry.Life, room presence.RoomID) {
+	s.t.Helper()
+	s.want(registry.OK, registry.Release{Life: owner, Room: room, Epoch: s.epochOf(room)})
+	tok := s.holder()
+	if tok == "" {
+		tok = s.lead(owner)
+	}
+	s.codes(registry.Reap{Token: tok, Items: []registry.Item{{Room: room}}}, registry.OK)
 }
 
 // latest is whichever version a peer has, or whichever room there is of a name.

@@ -361,7 +361,7 @@ func testLeave(t *testing.T, s *fixture) {
 	require.Equal(t, registry.Gone, s.row(a.Instance).State)
 	s.unchanged(registry.Busy, registry.Pin{Life: a, Room: "r2", Takeover: hour})
 	s.pin(a, "r1")
-	s.want(registry.OK, registry.CloseRoom{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
+	s.want(registry.OK, registry.Release{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
 }
 
 func testDeregister(t *testing.T, s *fixture) {
@@ -371,7 +371,7 @@ func testDeregister(t *testing.T, s *fixture) {
 	s.want(registry.OK, peer(a, "r2", "p1", 1))
 	s.want(registry.OK, registry.Publish{Life: a, Seen: []registry.Seen{{Life: b}}, TTL: hour})
 	s.unchanged(registry.Busy, registry.Deregister{Life: a})
-	s.want(registry.OK, registry.CloseRoom{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
+	s.want(registry.OK, registry.Release{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
 	s.unchanged(registry.Busy, registry.Deregister{Life: a})
 	s.want(registry.OK, registry.DeletePeer{Life: a, Room: "r2", Peer: "p1", Version: latest})
 	s.want(registry.OK, registry.Deregister{Life: a})

@@ -19,7 +19,6 @@ var lateTests = []test{
 	{"PeerIntoAnotherRoom", testLateRoom},
 	{"PeerOfBefore", testLateUpsert},
 	{"DeletionOfAPeer", testLateDelete},
-	{"Position", testLatePosition},
 	{"Reaping", testLateReap},
 	{"AnOwnerReadsItsIndex", testOwnIndex},
 }
@@ -38,7 +37,7 @@ func testRoomEpochs(t *testing.T, s *fixture) {
 	}
 	rises("made", s.pin(a, "r1"))
 	rises("another", s.pin(a, "r2"))
-	s.want(registry.OK, registry.CloseRoom{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
+	s.remove(a, "r1")
 	rises("made anew", s.pin(b, "r1"))
 	s.Evict(Key{Kind: RoomKey, Room: "r2"})
 	rises("lost", s.pin(a, "r2"))
@@ -86,14 +85,10 @@ func testLatePin(t *testing.T, s *fixture) {
 	first := s.do(late).(registry.Pinned).Epoch
 	s.want(registry.OK, registry.Release{Life: a, Room: "r1", Epoch: first})
 	own := s.do(registry.Pin{Life: a, Room: "r1", After: first, Takeover: hour}).(registry.Pinned).Epoch
-	s.want(registry.OK, registry.Describe{Life: a, Room: "r1", Epoch: own, Meta: []byte("new")})
 	s.unchanged(registry.OK, late)
 	s.want(registry.OK, registry.Release{Life: a, Room: "r1", Epoch: own})
 	s.pin(b, "r1")
 	s.unchanged(registry.Held, late)
-	s.want(registry.OK, peer(b, "r1", "p1", 1))
-	s.want(registry.Busy, registry.CloseRoom{Life: b, Room: "r1", Epoch: s.epochOf("r1")})
-	s.unchanged(registry.Busy, late)
 }
 
 // tenures are the ways in which a life that had r1 with an epoch comes to have it
@@ -106,17 +101,16 @@ var tenures = []struct {
 	{"released", func(s *fixture, life, _ registry.Life, epoch uint64) {
 		s.want(registry.OK, registry.Release{Life: life, Room: "r1", Epoch: epoch})
 	}},
-	{"closed", func(s *fixture, life, _ registry.Life, epoch uint64) {
-		s.want(registry.OK, registry.CloseRoom{Life: life, Room: "r1", Epoch: epoch})
-	}},
+	{"reaped", func(s *fixture, life, _ registry.Life, _ uint64) { s.remove(life, "r1") }},
 	{"lost", func(s *fixture, _, _ registry.Life, _ uint64) { s.Evict(Key{Kind: RoomKey, Room: "r1"}) }},
 	{"another's meanwhile", func(s *fixture, life, other registry.Life, epoch uint64) {
 		s.want(registry.OK, registry.Release{Life: life, Room: "r1", Epoch: epoch})
 		s.want(registry.OK, registry.Release{Life: other, Room: "r1", Epoch: s.pin(other, "r1").Epoch})
 	}},
-	{"another's, which closed it", func(s *fixture, life, other registry.Life, epoch uint64) {
+	{"another's, and reaped", func(s *fixture, life, other registry.Life, epoch uint64) {
 		s.want(registry.OK, registry.Release{Life: life, Room: "r1", Epoch: epoch})
-		s.want(registry.OK, registry.CloseRoom{Life: other, Room: "r1", Epoch: s.pin(other, "r1").Epoch})
+		s.pin(other, "r1")
+		s.remove(other, "r1")
 	}},
 	{"all was lost", func(s *fixture, life, _ registry.Life, _ uint64) {
 		now := s.do(registry.List{}).(registry.Listing).Now
@@ -136,18 +130,13 @@ func testLateOwner(t *testing.T, s *fixture) {
 		require.Greater(t, p.Epoch, first, way.name)
 		for _, peers := range []int{0, 1} {
 			require.Len(t, s.owners("r1"), peers)
-			for _, command := range ownerCommands(a, "r1", first) {
-				s.unchanged(registry.Changed, command)
-			}
-			for _, command := range ownerCommands(a, "r1", p.Epoch+1) {
-				s.unchanged(registry.Changed, command)
-			}
+			s.unchanged(registry.Changed, registry.Release{Life: a, Room: "r1", Epoch: first})
+			s.unchanged(registry.Changed, registry.Release{Life: a, Room: "r1", Epoch: p.Epoch + 1})
 			s.do(peer(a, "r1", "p1", 1))
 		}
 		s.want(registry.OK, registry.Release{Life: a, Room: "r1", Epoch: p.Epoch})
-		for _, command := range append(ownerCommands(a, "r1", first), ownerCommands(a, "r1", p.Epoch)...) {
-			s.unchanged(registry.Changed, command)
-		}
+		s.unchanged(registry.Changed, registry.Release{Life: a, Room: "r1", Epoch: first})
+		s.unchanged(registry.Changed, registry.Release{Life: a, Room: "r1", Epoch: p.Epoch})
 	}
 }
 
@@ -168,7 +157,7 @@ func testLateRoom(t *testing.T, s *fixture) {
 	s.want(registry.OK, late)
 	s.want(registry.OK, registry.DeletePeer{Life: b, Room: "r1", Peer: "p1", Version: 1})
 	// Another room of that name.
-	s.want(registry.OK, registry.CloseRoom{Life: b, Room: "r1", Epoch: second})
+	s.remove(b, "r1")
 	third := s.pin(a, "r1").Epoch
 	s.unchanged(registry.Missing, late)
 	late.Epoch = third
@@ -221,21 +210,6 @@ func testLateDelete(t *testing.T, s *fixture) {
 	require.Empty(t, s.owners("r1"))
 }
 
-func testLatePosition(t *testing.T, s *fixture) {
-	a := s.start("n1")
-	s.pin(a, "r1")
-	late := registry.PutPosition{Life: a, Room: "r1", Peer: "p1", Version: 1, Position: []byte("old")}
-	s.want(registry.OK, peer(a, "r1", "p1", 1))
-	s.want(registry.OK, late)
-	other := peer(a, "r1", "p1", 2)
-	other.Guest = "other"
-	s.want(registry.OK, other)
-	s.unchanged(registry.Changed, late)
-	late.Version = 3
-	s.unchanged(registry.Changed, late)
-	require.Nil(t, s.peers("r1")[0].Position)
-}
-
 // testLateReap: what is reaped is stamped with the dead; a later owner's is not.
 func testLateReap(t *testing.T, s *fixture) {
 	dead, live, tok := s.dead()
@@ -281,7 +255,7 @@ func testOwnIndex(t *testing.T, s *fixture) {
 	p := s.do(registry.Pin{Life: a, Room: "r1", After: rooms[0].Mark}).(registry.Pinned)
 	for i, code := range []registry.Code{registry.Changed, registry.OK} {
 		s.want(code, registry.DeletePeer{Life: a, Room: peers[i].Room, Peer: peers[i].Peer, Version: peers[i].Mark})
-		s.want(code, registry.CloseRoom{Life: a, Room: rooms[i].Room, Epoch: rooms[i].Mark})
+		s.want(code, registry.Release{Life: a, Room: rooms[i].Room, Epoch: rooms[i].Mark})
 	}
 	require.Equal(t, []registry.Stamped{{Item: registry.Item{Room: "r1"}, Owner: a.Instance, Mark: p.Epoch}}, s.index(a.Instance, false))
 	require.EqualValues(t, 8, s.index(a.Instance, true)[0].Mark)

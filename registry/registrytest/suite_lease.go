@@ -222,7 +222,7 @@ func testNotLeader(t *testing.T, s *fixture) {
 		} {
 			s.unchanged(registry.NotLeader, command)
 		}
-		require.Empty(t, s.departed())
+		require.Empty(t, s.Departures())
 	}
 	s.Advance(wait)
 	try("")

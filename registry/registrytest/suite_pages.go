@@ -97,7 +97,7 @@ func testSweepChanging(t *testing.T, s *fixture) {
 			s.pin(a, presence.RoomID(fmt.Sprintf("goes-%d", n)))
 			if n > 20 {
 				old := presence.RoomID(fmt.Sprintf("goes-%d", n-20))
-				s.want(registry.OK, registry.CloseRoom{Life: a, Room: old, Epoch: s.epochOf(old)})
+				s.remove(a, old)
 			}
 		}
 		return p.Next
@@ -118,14 +118,6 @@ func testPeerPages(t *testing.T, s *fixture) {
 	require.NotEmpty(t, first.Next)
 	require.LessOrEqual(t, len(first.Items), about)
 	require.Len(t, s.owners("r1"), peers)
-	page := s.do(registry.ReadPeers{Room: "r1", Stale: hour}).(registry.PeerPage)
-	require.NotEmpty(t, page.Next)
-	require.LessOrEqual(t, len(page.Peers), about)
-	seen := map[presence.PeerID]bool{}
-	for _, p := range s.peers("r1") {
-		seen[p.Peer] = true
-	}
-	require.Len(t, seen, peers)
 	require.Equal(t, peers, s.room("r1").Peers)
 }
 
@@ -178,47 +170,16 @@ func testEmpty(t *testing.T, s *fixture) {
 	require.Empty(t, s.peers("r1"))
 	require.Empty(t, s.index(x, false))
 	require.Empty(t, s.index(x, true))
-	require.Empty(t, s.departed())
+	require.Empty(t, s.Departures())
 	require.Empty(t, s.sweep().Rooms)
 	require.Equal(t, registry.RoomRow{}, s.room("r1"))
 }
 
 var departureTests = []test{
-	{"Pages", testDeparturePages},
-	{"TwiceHasOneKey", testDepartureKey},
+	{"OneForEachPeer", testDepartures},
 }
 
-func testDeparturePages(t *testing.T, s *fixture) {
-	dead, live := s.start("dead"), s.start("live")
-	s.pin(live, "r1")
-	tok := s.lead(live)
-	const peers = 2*registry.MaxPage + 50
-	var all []registry.Item
-	for i := range peers {
-		c := peer(dead, "r1", fmt.Sprintf("p%d", i), 1)
-		s.want(registry.OK, c)
-		all = append(all, registry.Item{Room: "r1", Peer: c.Peer})
-	}
-	s.claim(tok, dead)
-	for from := 0; from < peers; from += registry.MaxPage {
-		s.do(registry.Reap{Token: tok, Instance: dead.Instance, Items: all[from:min(from+registry.MaxPage, peers)]})
-	}
-	require.Len(t, s.do(registry.Departures{}).(registry.Departed).Departures, registry.MaxPage)
-	gone := s.departed()
-	require.Len(t, gone, peers)
-	ids := map[string]bool{}
-	for i, d := range gone {
-		require.Equal(t, all[i].Peer, d.Peer)
-		ids[d.ID] = true
-	}
-	require.Len(t, ids, peers)
-	require.Empty(t, s.do(registry.Departures{After: gone[peers-1].ID}).(registry.Departed).Departures)
-	require.Equal(t, gone[peers-1:], s.do(registry.Departures{After: gone[peers-2].ID}).(registry.Departed).Departures)
-	s.Evict(Key{Kind: DeparturesKey})
-	require.Empty(t, s.departed())
-}
-
-func testDepartureKey(t *testing.T, s *fixture) {
+func testDepartures(t *testing.T, s *fixture) {
 	dead, live := s.start("dead"), s.start("live")
 	s.pin(live, "r1")
 	tok := s.lead(live)
@@ -226,8 +187,10 @@ func testDepartureKey(t *testing.T, s *fixture) {
 	s.want(registry.OK, peer(dead, "r1", "p2", 1))
 	s.claim(tok, dead)
 	s.codes(registry.Reap{Token: tok, Instance: dead.Instance, Items: items("11 12 11")}, registry.OK, registry.OK, registry.Missing)
-	gone := s.departed()
-	require.Len(t, gone, 2)
-	require.NotEqual(t, gone[0].Key(), gone[1].Key())
-	require.Equal(t, "r1/p1/"+dead.String(), gone[0].Key())
+	require.Equal(t, []Departure{
+		{Room: "r1", Peer: "p1", Guest: "guest-p1", Owner: dead.Instance},
+		{Room: "r1", Peer: "p2", Guest: "guest-p2", Owner: dead.Instance},
+	}, s.Departures())
+	s.Evict(Key{Kind: DeparturesKey})
+	require.Empty(t, s.Departures())
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )
 
@@ -18,9 +17,6 @@ var peerTests = []test{
 	{"HoppingGuest", testHopping},
 	{"Delete", testDelete},
 	{"DeleteKeepsThePointerElsewhere", testDeletePointer},
-	{"Position", testPosition},
-	{"PositionOfALostRow", testLostPosition},
-	{"VersionsOfPositions", testPositionVersions},
 }
 
 func testUpsert(t *testing.T, s *fixture) {
@@ -30,8 +26,8 @@ func testUpsert(t *testing.T, s *fixture) {
 	c := peer(a, "r1", "p1", 1<<63+5)
 	c.Data = []byte("a\x00b\xff\r\nc")
 	s.want(registry.OK, c)
-	want := registry.Peer{Peer: "p1", Guest: "guest-p1", Owner: a.Instance, Version: c.Version, Data: c.Data}
-	require.Equal(t, []registry.Peer{want}, s.peers("r1"))
+	want := Peer{Peer: "p1", Guest: "guest-p1", Owner: a.Instance, Version: c.Version, Data: c.Data}
+	require.Equal(t, []Peer{want}, s.peers("r1"))
 	require.Equal(t, []registry.Stamped{{Item: registry.Item{Room: "r1", Peer: "p1"}, Owner: a.Instance, Mark: c.Version}}, s.owners("r1"))
 	require.Equal(t, s.owners("r1"), s.index(a.Instance, true))
 	require.Equal(t, 1, s.room("r1").Peers)
@@ -81,21 +77,18 @@ func testUpsertOwner(t *testing.T, s *fixture) {
 	s.pin(a, "r1")
 	c := peer(a, "r1", "p1", 1)
 	s.want(registry.OK, c)
-	s.want(registry.OK, registry.PutPosition{Life: a, Room: "r1", Peer: "p1", Version: 1, Position: []byte("place")})
 	// The same peer, on another instance.
 	c.Life, c.Version = b, 2
 	s.want(registry.OK, c)
 	require.Empty(t, s.index(a.Instance, true))
 	require.Len(t, s.index(b.Instance, true), 1)
 	require.Equal(t, b.Instance, s.owners("r1")[0].Owner)
-	require.Equal(t, "place", string(s.peers("r1")[0].Position))
 	// Another peer of the same guest.
 	c.Life, c.Version, c.Peer = a, 3, "p2"
 	s.want(registry.OK, c)
 	require.Empty(t, s.index(b.Instance, true))
 	require.Len(t, s.index(a.Instance, true), 1)
 	require.Len(t, s.owners("r1"), 1)
-	require.Nil(t, s.peers("r1")[0].Position)
 	// The old one's entry of a dead instance goes too, and its reaping finds nothing.
 	s.claim(s.lead(b), a)
 	c.Life, c.Version = b, 4
@@ -108,13 +101,11 @@ func testPeerGuest(t *testing.T, s *fixture) {
 	s.pin(a, "r1")
 	c := peer(a, "r1", "p1", 10)
 	s.want(registry.OK, c)
-	s.want(registry.OK, registry.PutPosition{Life: a, Room: "r1", Peer: "p1", Version: 10, Position: []byte("place")})
 	c.Guest = "other"
 	s.unchanged(registry.Changed, c)
 	c.Version = 11
 	s.want(registry.OK, c)
 	require.Len(t, s.owners("r1"), 1)
-	require.Nil(t, s.peers("r1")[0].Position, "it is another person's place")
 	// The first guest has no peer any more, so nothing is later.
 	c.Guest, c.Peer, c.Version = "guest-p1", "p2", 2
 	s.want(registry.OK, c)
@@ -138,7 +129,7 @@ func testHopping(t *testing.T, s *fixture) {
 		s.want(registry.Missing, registry.DeletePeer{Life: c.Life, Room: "r1", Peer: c.Peer, Version: latest})
 	}
 	last := command(hops - 1)
-	require.Equal(t, []registry.Peer{{
+	require.Equal(t, []Peer{{
 		Peer: last.Peer, Guest: "g", Owner: last.Instance, Version: hops, Data: last.Data,
 	}}, s.peers("r1"))
 	k := s.read()
@@ -151,17 +142,15 @@ func testDelete(t *testing.T, s *fixture) {
 	a, b := s.start("n1"), s.start("n2")
 	s.pin(a, "r1")
 	s.want(registry.OK, peer(b, "r1", "p1", 5))
-	s.want(registry.OK, registry.PutPosition{Life: b, Room: "r1", Peer: "p1", Version: 5, Position: []byte("place")})
 	s.unchanged(registry.Changed, registry.DeletePeer{Life: a, Room: "r1", Peer: "p1", Version: latest})
 	s.unchanged(registry.Missing, registry.DeletePeer{Life: b, Room: "r1", Peer: "none", Version: latest})
 	s.unchanged(registry.Missing, registry.DeletePeer{Life: b, Room: "none", Peer: "p1", Version: latest})
 	s.want(registry.OK, registry.DeletePeer{Life: b, Room: "r1", Peer: "p1", Version: latest})
 	require.Empty(t, s.owners("r1"))
 	require.Empty(t, s.index(b.Instance, true))
-	require.Empty(t, s.departed())
+	require.Empty(t, s.Departures())
 	s.unchanged(registry.Missing, registry.DeletePeer{Life: b, Room: "r1", Peer: "p1", Version: latest})
 	s.want(registry.OK, peer(a, "r1", "p1", 1))
-	require.Nil(t, s.peers("r1")[0].Position)
 }
 
 func testDeletePointer(t *testing.T, s *fixture) {
@@ -175,60 +164,6 @@ func testDeletePointer(t *testing.T, s *fixture) {
 	s.want(registry.OK, registry.DeletePeer{Life: a, Room: "r1", Peer: "p1", Version: latest})
 	next.Peer, next.Version = "p3", 4
 	s.unchanged(registry.Changed, next)
-}
-
-func testPosition(t *testing.T, s *fixture) {
-	a, b := s.start("n1"), s.start("n2")
-	s.pin(a, "r1")
-	s.want(registry.OK, peer(a, "r1", "p1", 1))
-	s.want(registry.OK, peer(a, "r1", "p2", 1))
-	for _, position := range [][]byte{[]byte("place"), {0, 255, 13, 10}} {
-		s.want(registry.OK, registry.PutPosition{Life: a, Room: "r1", Peer: "p1", Version: 1, Position: position})
-		require.Equal(t, position, s.peers("r1")[0].Position)
-		require.Nil(t, s.peers("r1")[1].Position)
-	}
-	s.unchanged(registry.Changed, registry.PutPosition{Life: b, Room: "r1", Peer: "p1", Version: 1, Position: []byte("other")})
-	s.unchanged(registry.Missing, registry.PutPosition{Life: a, Room: "r1", Peer: "none", Version: 1, Position: []byte("other")})
-	s.unchanged(registry.Missing, registry.PutPosition{Life: a, Room: "none", Peer: "p1", Version: 1, Position: []byte("other")})
-	s.want(registry.OK, registry.DeletePeer{Life: a, Room: "r1", Peer: "p1", Version: latest})
-	s.unchanged(registry.Missing, registry.PutPosition{Life: a, Room: "r1", Peer: "p1", Version: 1, Position: []byte("other")})
-}
-
-// testLostPosition: rows are lost and places are not. Nobody is shown at one that was
-// another's, whether under the same peer or once the guest has moved to the next.
-func testLostPosition(t *testing.T, s *fixture) {
-	a := s.start("n1")
-	s.pin(a, "r1")
-	old := peer(a, "r1", "p1", 1)
-	for _, moves := range []bool{false, true} {
-		s.want(registry.OK, old)
-		s.want(registry.OK, registry.PutPosition{Life: a, Room: "r1", Peer: "p1", Version: 1, Position: []byte("place")})
-		s.Evict(Key{Kind: PeersKey, Room: "r1"})
-		if moves {
-			next := old
-			next.Peer = "p2"
-			s.want(registry.OK, next)
-		}
-		other := peer(a, "r1", "p1", 1)
-		other.Guest = "other"
-		s.want(registry.OK, other)
-		for _, p := range s.peers("r1") {
-			require.Nil(t, p.Position, p.Peer)
-			s.want(registry.OK, registry.DeletePeer{Life: a, Room: "r1", Peer: p.Peer, Version: latest})
-		}
-	}
-}
-
-// testPositionVersions has versions that a double cannot tell apart.
-func testPositionVersions(t *testing.T, s *fixture) {
-	a := s.start("n1")
-	s.pin(a, "r1")
-	s.want(registry.OK, peer(a, "r1", "p1", 1<<53+1))
-	put := registry.PutPosition{Life: a, Room: "r1", Peer: "p1", Position: []byte("place")}
-	for _, version := range []uint64{1 << 53, 1<<53 + 2} {
-		put.Version = version
-		s.unchanged(registry.Changed, put)
-	}
 }
 
 var hideTests = []test{
@@ -260,13 +195,6 @@ func testHideDead(t *testing.T, s *fixture) {
 		require.Equal(t, way.hidden, row.Hidden, way.name)
 		require.Equal(t, 2, row.Peers, way.name)
 		require.Equal(t, a.Instance, row.Owner, way.name)
-		peers := s.peers("r1")
-		if way.hidden {
-			require.Len(t, peers, 1, way.name)
-			require.Equal(t, presence.PeerID("p2"), peers[0].Peer, way.name)
-		} else {
-			require.Len(t, peers, 2, way.name)
-		}
 		require.Len(t, s.owners("r1"), 2, "it is there for the reaper")
 	}
 }
@@ -277,9 +205,7 @@ func testHideStale(t *testing.T, s *fixture) {
 	s.want(registry.OK, peer(a, "r1", "p1", 1))
 	s.Advance(wait)
 	require.True(t, s.do(registry.ReadRoom{Room: "r1", Stale: short}).(registry.RoomRow).Hidden)
-	require.Empty(t, s.do(registry.ReadPeers{Room: "r1", Stale: short}).(registry.PeerPage).Peers)
 	require.False(t, s.room("r1").Hidden)
-	require.Len(t, s.peers("r1"), 1)
 	s.want(registry.OK, registry.Release{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
 	require.False(t, s.do(registry.ReadRoom{Room: "r1", Stale: short}).(registry.RoomRow).Hidden, "without owner it waits for one")
 }

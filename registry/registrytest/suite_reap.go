@@ -31,9 +31,7 @@ func (s *fixture) dead() (dead, live registry.Life, tok registry.Token) {
 	s.pin(dead, "r2")
 	s.pin(live, "r3")
 	for i, room := range []presence.RoomID{"r1", "r1", "r2", "r3"} {
-		p := peer(dead, room, fmt.Sprintf("p%d", i+1), 10)
-		s.want(registry.OK, p)
-		s.want(registry.OK, registry.PutPosition{Life: dead, Room: room, Peer: p.Peer, Version: p.Version, Position: []byte("place")})
+		s.want(registry.OK, peer(dead, room, fmt.Sprintf("p%d", i+1), 10))
 	}
 	tok = s.lead(live)
 	s.claim(tok, dead)
@@ -56,21 +54,17 @@ func testReapPeers(t *testing.T, s *fixture) {
 	require.Len(t, s.index(dead.Instance, false), 2)
 	require.Empty(t, s.owners("r1"))
 	require.Len(t, s.owners("r3"), 1)
-	gone := s.departed()
+	gone := s.Departures()
 	require.Len(t, gone, 4)
 	for i, d := range gone {
-		require.NotEmpty(t, d.ID)
 		require.Equal(t, reap.Items[i], registry.Item{Room: d.Room, Peer: d.Peer})
 		require.Equal(t, "guest-"+string(d.Peer), string(d.Guest))
 		require.Equal(t, dead.Instance, d.Owner)
 	}
 	s.unchanged(registry.Missing, reap)
-	require.Equal(t, gone, s.departed(), "no departure is written of one who is not there")
-	// Guest and position are gone: an earlier version may come, and has no place.
+	require.Equal(t, gone, s.Departures(), "no departure is written of one who is not there")
+	// The guest is gone, so an earlier version may come.
 	s.want(registry.OK, peer(live, "r3", "p4", 2))
-	for _, p := range s.peers("r3") {
-		require.Nil(t, p.Position, p.Peer)
-	}
 }
 
 func testReapGuest(t *testing.T, s *fixture) {
@@ -142,7 +136,7 @@ func testReapChanged(t *testing.T, s *fixture) {
 	require.Equal(t, rooms, []roomSpace{s.readRoom("r1"), s.readRoom("r2")})
 	require.Empty(t, s.index(dead.Instance, false))
 	require.Len(t, s.index(dead.Instance, true), 2)
-	require.Empty(t, s.departed())
+	require.Empty(t, s.Departures())
 }
 
 func testReapMissing(t *testing.T, s *fixture) {
@@ -155,7 +149,7 @@ func testReapMissing(t *testing.T, s *fixture) {
 	s.codes(reap, registry.Missing, registry.Missing, registry.Missing, registry.Missing, registry.OK)
 	require.Len(t, s.index(dead.Instance, false), 1)
 	require.Len(t, s.index(dead.Instance, true), 2)
-	require.Len(t, s.departed(), 1, "peers of a room without a row are reaped too")
+	require.Len(t, s.Departures(), 1, "peers of a room without a row are reaped too")
 }
 
 func testReapAlive(t *testing.T, s *fixture) {
@@ -169,7 +163,7 @@ func testReapAlive(t *testing.T, s *fixture) {
 		s.unchanged(registry.Changed, registry.Reap{Token: tok, Instance: a.Instance, Items: []registry.Item{{Room: "r1"}}})
 		s.unchanged(registry.Changed, registry.Reap{Token: tok, Instance: a.Instance, Items: items("21")})
 		s.unchanged(registry.Changed, registry.Reap{Token: tok, Instance: a.Instance, Items: []registry.Item{{Room: "none"}}})
-		require.Empty(t, s.departed())
+		require.Empty(t, s.Departures())
 	}
 	try()
 	s.claim(tok, a)
@@ -184,8 +178,6 @@ func testReapUnowned(t *testing.T, s *fixture) {
 		s.pin(a, room)
 	}
 	s.want(registry.OK, peer(a, "r2", "p1", 1))
-	s.want(registry.Busy, registry.CloseRoom{Life: a, Room: "r2", Epoch: s.epochOf("r2")})
-	s.want(registry.OK, registry.NextSeq{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
 	for _, room := range []presence.RoomID{"r1", "r2", "r3"} {
 		s.want(registry.OK, registry.Release{Life: a, Room: room, Epoch: s.epochOf(room)})
 	}
@@ -199,7 +191,7 @@ func testReapUnowned(t *testing.T, s *fixture) {
 	s.want(registry.OK, registry.DeletePeer{Life: a, Room: "r2", Peer: "p1", Version: latest})
 	s.codes(reap, registry.Missing, registry.OK, registry.Changed, registry.Missing)
 	require.Equal(t, []presence.RoomID{"r3", "r4"}, s.sweep().Rooms)
-	require.Empty(t, s.departed())
+	require.Empty(t, s.Departures())
 }
 
 func testReapMany(t *testing.T, s *fixture) {
@@ -218,7 +210,7 @@ func testReapMany(t *testing.T, s *fixture) {
 	s.codes(registry.Reap{Token: tok, Instance: dead.Instance, Items: all}, want...)
 	require.Empty(t, s.index(dead.Instance, true))
 	require.Empty(t, s.owners("r"))
-	require.Len(t, s.departed(), registry.MaxPage)
+	require.Len(t, s.Departures(), registry.MaxPage)
 	s.want(registry.OK, registry.Finish{Token: tok, Instance: dead.Instance})
 }
 

@@ -135,8 +135,8 @@ func testPinSilent(t *testing.T, s *fixture) {
 	require.Equal(t, next.Instance, p.Owner)
 	// The old one has paused, and comes back to a room that is another's.
 	s.want(registry.OK, registry.Beat{Life: owner})
-	for _, command := range append(ownerCommands(owner, "r1", before), ownerCommands(owner, "r1", p.Epoch)...) {
-		s.unchanged(registry.Changed, command)
+	for _, epoch := range []uint64{before, p.Epoch} {
+		s.unchanged(registry.Changed, registry.Release{Life: owner, Room: "r1", Epoch: epoch})
 	}
 }
 
@@ -198,52 +198,23 @@ func testPinPeers(t *testing.T, s *fixture) {
 	s.pin(a, "r1")
 	s.want(registry.OK, peer(a, "r1", "p1", 1))
 	s.want(registry.OK, peer(b, "r1", "p2", 1))
-	s.want(registry.OK, registry.NextSeq{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
 	before := s.owners("r1")
 	s.want(registry.OK, registry.Release{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
 	s.pin(b, "r1")
 	require.Equal(t, before, s.owners("r1"))
-	require.EqualValues(t, 2, s.want(registry.OK, registry.NextSeq{Life: b, Room: "r1", Epoch: s.epochOf("r1")}).Seq)
-}
-
-// ownerCommands are those that only the owner of a room may say.
-func ownerCommands(life registry.Life, room presence.RoomID, epoch uint64) []registry.Command {
-	return []registry.Command{
-		registry.Describe{Life: life, Room: room, Epoch: epoch, Meta: []byte("other")},
-		registry.NextSeq{Life: life, Room: room, Epoch: epoch},
-		registry.Release{Life: life, Room: room, Epoch: epoch},
-		registry.CloseRoom{Life: life, Room: room, Epoch: epoch},
-	}
 }
 
 var roomTests = []test{
-	{"Describe", testDescribe},
-	{"NextSeq", testNextSeq},
+	{"BinaryMeta", testMeta},
 	{"Release", testRelease},
-	{"Close", testClose},
-	{"ClosedRefuses", testClosed},
 	{"OnlyItsOwner", testNotOwner},
 	{"DeadOwnerWritesNothing", testDeadOwner},
 }
 
-func testDescribe(t *testing.T, s *fixture) {
-	a := s.start("n1")
-	s.pin(a, "r1")
+func testMeta(t *testing.T, s *fixture) {
 	meta := []byte("a\x00b\xff\r\nc")
-	s.want(registry.OK, registry.Describe{Life: a, Room: "r1", Epoch: s.epochOf("r1"), Meta: meta})
+	s.do(registry.Pin{Life: s.start("n1"), Room: "r1", Meta: meta})
 	require.Equal(t, meta, s.room("r1").Meta)
-	require.Equal(t, s.pin(a, "r1").Epoch, s.epochOf("r1"))
-}
-
-func testNextSeq(t *testing.T, s *fixture) {
-	a := s.start("n1")
-	s.pin(a, "r1")
-	s.pin(a, "r2")
-	for i := range uint64(5) {
-		require.Equal(t, i+1, s.want(registry.OK, registry.NextSeq{Life: a, Room: "r1", Epoch: s.epochOf("r1")}).Seq)
-	}
-	require.EqualValues(t, 5, s.room("r1").Seq)
-	require.Zero(t, s.room("r2").Seq)
 }
 
 func testRelease(t *testing.T, s *fixture) {
@@ -260,55 +231,14 @@ func testRelease(t *testing.T, s *fixture) {
 	s.unchanged(registry.Changed, registry.Release{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
 }
 
-func testClose(t *testing.T, s *fixture) {
-	a := s.start("n1")
-	s.pin(a, "r1")
-	s.want(registry.OK, registry.NextSeq{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
-	s.want(registry.OK, peer(a, "r1", "p1", 1))
-	for range 2 {
-		s.want(registry.Busy, registry.CloseRoom{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
-		require.True(t, s.stamp("r1").Closed)
-		require.True(t, s.room("r1").Closed)
-		require.Len(t, s.peers("r1"), 1)
-	}
-	s.want(registry.OK, registry.DeletePeer{Life: a, Room: "r1", Peer: "p1", Version: latest})
-	s.want(registry.OK, registry.CloseRoom{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
-	k := s.read()
-	require.Empty(t, k.rooms)
-	require.Empty(t, k.index)
-	require.Equal(t, registry.Stamp{Room: "r1"}, s.stamp("r1"))
-	s.unchanged(registry.Changed, registry.CloseRoom{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
-	s.pin(a, "r1")
-	require.Zero(t, s.room("r1").Seq, "it is another room")
-}
-
-func testClosed(t *testing.T, s *fixture) {
-	a, b := s.start("n1"), s.start("n2")
-	s.pin(a, "r1")
-	s.want(registry.OK, peer(a, "r1", "p1", 1))
-	s.want(registry.Busy, registry.CloseRoom{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
-	s.unchanged(registry.Busy, peer(a, "r1", "p2", 1))
-	s.unchanged(registry.Busy, peer(a, "r1", "p1", 2))
-	s.unchanged(registry.Busy, registry.Pin{Life: a, Room: "r1", Takeover: hour})
-	s.unchanged(registry.Busy, registry.Pin{Life: b, Room: "r1", Takeover: hour})
-	s.want(registry.OK, registry.Release{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
-	s.unchanged(registry.Busy, registry.Pin{Life: b, Room: "r1", Takeover: hour})
-	require.Zero(t, s.do(registry.Pin{Life: b, Room: "r1", Takeover: hour}).(registry.Pinned).Owner)
-	s.want(registry.OK, registry.PutPosition{Life: a, Room: "r1", Peer: "p1", Version: 1, Position: []byte("place")})
-	s.want(registry.OK, registry.DeletePeer{Life: a, Room: "r1", Peer: "p1", Version: latest})
-}
-
 func testNotOwner(t *testing.T, s *fixture) {
 	a, b := s.start("n1"), s.start("n2")
 	s.pin(a, "r1")
-	for _, command := range append(ownerCommands(b, "r1", s.epochOf("r1")), ownerCommands(a, "none", s.epochOf("r1"))...) {
-		s.unchanged(registry.Changed, command)
-	}
+	s.unchanged(registry.Changed, registry.Release{Life: b, Room: "r1", Epoch: s.epochOf("r1")})
+	s.unchanged(registry.Changed, registry.Release{Life: a, Room: "none", Epoch: s.epochOf("r1")})
 	// An owner that was replaced changes nothing of its successor's.
 	s.want(registry.OK, registry.Release{Life: a, Room: "r1", Epoch: s.epochOf("r1")})
-	for _, command := range ownerCommands(a, "r1", s.pin(b, "r1").Epoch) {
-		s.unchanged(registry.Changed, command)
-	}
+	s.unchanged(registry.Changed, registry.Release{Life: a, Room: "r1", Epoch: s.pin(b, "r1").Epoch})
 }
 
 func testDeadOwner(t *testing.T, s *fixture) {
@@ -318,14 +248,14 @@ func testDeadOwner(t *testing.T, s *fixture) {
 		s.pin(a, "r1")
 		s.want(registry.OK, peer(a, "r1", "p1", 1))
 		life := way.end(s, a)
-		commands := append(ownerCommands(life, "r1", s.epochOf("r1")),
+		commands := []registry.Command{
+			registry.Release{Life: life, Room: "r1", Epoch: s.epochOf("r1")},
 			registry.Pin{Life: life, Room: "r1", Takeover: hour},
 			registry.Pin{Life: life, Room: "new", Takeover: hour},
 			peer(life, "r1", "p1", 2),
 			peer(life, "r1", "p2", 1),
 			registry.DeletePeer{Life: life, Room: "r1", Peer: "p1", Version: latest},
-			registry.PutPosition{Life: life, Room: "r1", Peer: "p1", Version: 1, Position: []byte("place")},
-		)
+		}
 		for _, command := range commands {
 			s.unchanged(way.code, command)
 		}

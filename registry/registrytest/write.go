@@ -22,7 +22,6 @@ const (
 	RoomDeleted  // Room, Before: the row and all that hangs on it
 	PeerPut      // Room, Peer, Guest, Before (zero = no row), After
 	PeerDeleted  // Room, Peer, Guest, Before
-	PositionPut  // Room, Peer, After: whose peer
 	Indexed      // Room, Peer ("" = the room), After: whose index
 	Unindexed    // Room, Peer ("" = the room), Before: whose index
 	PeerDeparted // Room, Peer, Guest, Before: was written for whom it concerns

@@ -72,8 +72,8 @@ func purged(t *testing.T, fault string) (*stage.Stage, []string) {
 	for x, i := range s.Redis.Indexed() {
 		left = append(left, fmt.Sprintf("index of %s has %s/%s", x.Name, i.Room, i.Peer))
 	}
-	for d := range s.Redis.Departed() {
-		left = append(left, "departure "+d.Key()) // maybe more than once
+	for _, d := range s.Redis.Departures() {
+		left = append(left, fmt.Sprint("departure ", d)) // maybe more than once
 	}
 	slices.Sort(left)
 	return s, slices.Compact(left)

@@ -28,7 +28,7 @@ type judge struct {
 	late late // what is later than what
 
 	leader   registry.Token // who took the lease last
-	departed map[string]bool
+	departed map[registrytest.Departure]bool
 	claims   []claimed
 
 	excused    time.Time     // until when data, or the age of beats, may not be what it was
@@ -71,7 +71,7 @@ type claimed struct {
 }
 
 func (j *judge) begin(s *Stage) {
-	j.s, j.fates, j.epoch, j.departed = s, map[presence.Instance]*fate{}, map[string]uint64{}, map[string]bool{}
+	j.s, j.fates, j.epoch, j.departed = s, map[presence.Instance]*fate{}, map[string]uint64{}, map[registrytest.Departure]bool{}
 	j.healthy, j.led = s.World.Now, s.World.Now
 }
 
@@ -220,10 +220,6 @@ func (j *judge) after(k *call, c registry.Command, reply registry.Reply) {
 		}
 		if r.Hidden {
 			s.Tally.add("room hidden")
-		}
-	case registry.PeerPage:
-		for _, p := range r.Peers {
-			j.shown(p.Owner, c.(registry.ReadPeers).Stale)
 		}
 	}
 }

@@ -38,13 +38,13 @@ func (j *judge) wrote(c registry.Command, w registrytest.Write) {
 	case registrytest.RoomOwned:
 		j.owned(c, w)
 	case registrytest.PeerDeparted:
-		j.departed[departure(w).Key()] = true
+		j.departed[departure(w)] = true
 		j.s.Tally.add("departure written")
 	case registrytest.PeerDeleted:
 		j.peerLate(c, w)
 		if _, ok := c.(registry.Reap); ok {
 			j.s.Tally.add("peer reaped")
-			if !j.departed[departure(w).Key()] {
+			if !j.departed[departure(w)] {
 				j.s.fail("21", "%v is reaped without a departure", departure(w))
 			}
 		}
@@ -55,8 +55,8 @@ func (j *judge) wrote(c registry.Command, w registrytest.Write) {
 	}
 }
 
-func departure(w registrytest.Write) registry.Departure {
-	return registry.Departure{Room: w.Room, Peer: w.Peer, Guest: w.Guest, Owner: w.Before}
+func departure(w registrytest.Write) registrytest.Departure {
+	return registrytest.Departure{Room: w.Room, Peer: w.Peer, Guest: w.Guest, Owner: w.Before}
 }
 
 // creates: nothing is made, or refreshed, in the name of the dead.

@@ -128,7 +128,7 @@ var mutants = []mutant{
 		{modelDir + "room.go", "row.epoch = max(r.epoch+1, row.epoch+1, c.After+1, uint64(max(r.Now, 0)))", "row.epoch++"},
 	}},
 	{"peers come late into another room", []edit{
-		{modelDir + "peer.go", " || rm.row.made > c.Epoch:", ":"},
+		{modelDir + "peer.go", " || rm.row.made > c.Epoch {", " {"},
 	}},
 	{"a peer of before replaces the one that came since", []edit{
 		{modelDir + "peer.go", "if ok && (old.version > c.Version || old.version == c.Version && old.guest != c.Guest) {", "if false {"},

@@ -179,7 +179,7 @@ func (s *Stage) flushStalled() {
 func writes(c registry.Command) bool {
 	switch c.(type) {
 	case registry.List, registry.Votes, registry.Sweep, registry.LookRooms, registry.ScanPeers, registry.ScanIndex,
-		registry.Buried, registry.ReadRoom, registry.ReadPeers:
+		registry.Buried, registry.ReadRoom:
 		return false
 	}
 	return true

@@ -97,7 +97,7 @@ func (w *workload) act(now time.Time, out *actors.Outbox) {
 	switch r, choice := w.room(id), rng.IntN(10); {
 	case choice == 0:
 		out.Do(registry.ReadRoom{Room: id, Stale: stale})
-		out.Do(registry.ReadPeers{Room: id, Stale: stale})
+		out.Do(registry.ReadRoom{Room: id, Stale: stale / 2}) // Redis must apply the reader's own limit
 	case r == nil && choice < 3: // a user whose route is out of date enters here
 		w.open(now, key, out)
 	case r == nil:
