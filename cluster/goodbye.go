@@ -25,7 +25,7 @@ func (m *Members) Leave(ctx context.Context) {
 }
 
 // tellEach passes this node's state to each member directly, because gossip misses a few nodes of a
-// wide cluster, and all nodes if UDP is blocked. Earlier releases understand this exchange too.
+// wide cluster, and all nodes if UDP is blocked.
 func (m *Members) tellEach(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.Probe) // a member may just have died
 	defer cancel()

@@ -1,7 +1,6 @@
 package cluster
 
-// kindSet is the kinds of actor that a node offers to run for the cluster, one bit each. Nodes of
-// earlier releases gossip none.
+// kindSet is the kinds of actor that a node offers to run for the cluster, one bit each.
 type kindSet [4]uint64
 
 func newKindSet(kinds []uint8) (s kindSet) {

@@ -28,7 +28,7 @@ type meta struct {
 	Leaving bool `json:"x,omitempty"`
 }
 
-// level rises with each release that has features which nodes of earlier releases would mishandle.
+// level is gossiped only for release 0.11, which removes no durable actor while a member has a lower one.
 const level = 6
 
 func (m *meta) encode(limit int) []byte {
@@ -71,6 +71,6 @@ func decodeMeta(b []byte) (Member, bool, error) {
 	}
 	return Member{
 		Life: registry.Life{Instance: i, Boot: m.Boot}, Former: m.Former, Draining: m.Draining, Starting: m.Starting, Link: m.Link, Public: m.Public,
-		Outdated: m.Level < level, CellM: m.CellM, kinds: m.Kinds,
+		CellM: m.CellM, kinds: m.Kinds,
 	}, m.Leaving, nil
 }

@@ -99,11 +99,7 @@ func TestMeta(t *testing.T) {
 	require.Equal(t, Member{
 		Life: registry.Life{Instance: presence.Instance{Name: "n1", Epoch: 17}, Boot: own.Boot}, Link: own.Link, Public: own.Public, Draining: true,
 	}, got)
-	require.Contains(t, string(own.encode(512)), `"v":6`, "release 0.10 takes a lower level for outdated")
-	own.Level = 5
-	got, _, err = decodeMeta(own.encode(512))
-	require.NoError(t, err)
-	require.True(t, got.Outdated)
+	require.Contains(t, string(own.encode(512)), `"v":6`, "release 0.11 takes a lower level for outdated")
 	own.Public = fmt.Sprintf("https://%0500d", 1)
 	got, _, err = decodeMeta(own.encode(512))
 	require.NoError(t, err)

@@ -21,9 +21,6 @@ type Member struct {
 	Public   string // http(s)://…, where clients reach it
 	CellM    int    // see Config
 
-	// Outdated is true if it runs an earlier release, which would mishandle some features.
-	Outdated bool
-
 	kinds kindSet // of another node
 }
 

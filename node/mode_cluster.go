@@ -100,7 +100,7 @@ func (m *clusterMode) wireHost(s *hostSetup) {
 func (m *clusterMode) wireServices(o status.Overview) ports.Cluster {
 	n, router := m.n, func() *routing.Router { return m.router }
 	n.views.Join(m.others, router)
-	n.stored.Join(m.others.Peers, m.others.Members.View)
+	n.stored.Join(m.others.Peers)
 	n.holds.Join(m.others.Peers)
 	n.app.Rooms.Join(m.others.Peers, m.others.Members.View)
 	n.trackers.Join(trackers.Cluster{Others: m.others, Views: n.views, Router: router})

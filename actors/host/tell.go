@@ -19,13 +19,7 @@ func isTold(q *actors.Question) bool { return q.Ask&toldFlag != 0 }
 // tellAway sends a told message to another node, and returns the failures that are known at once.
 func (h *Host) tellAway(to actors.Address, m *life.Keyed, hops uint8) error {
 	ask := toldFlag | actors.Ask(hops)<<hopsShift | h.asks.serial()&serialMask
-	if err := h.offerAway(actors.Delivery{To: to, Message: questionOf(ask, m)}); err != nil {
-		return err
-	}
-	// Release 0.10 does not know the flag, and keeps the question open until it is answered or
-	// withdrawn. Without this, told messages would use up its limit of open questions.
-	h.sendAway([]actors.Delivery{{To: to, Message: &actors.Question{Ask: ask}}})
-	return nil
+	return h.offerAway(actors.Delivery{To: to, Message: questionOf(ask, m)})
 }
 
 func (h *Host) offerAway(d actors.Delivery) error {
@@ -38,7 +32,7 @@ func (h *Host) offerAway(d actors.Delivery) error {
 
 // onTold delivers a told message from another node as a Start, so that it follows an actor that has moved.
 func (h *Host) onTold(b *baton, to actors.Address, q *actors.Question) {
-	if q.Message == nil { // the withdrawal for release 0.10
+	if q.Message == nil { // release 0.11 withdraws each told message after sending it
 		return
 	}
 	if q.Key == "" || !isDurable(h.placers[to.Kind]) {

@@ -12,7 +12,6 @@ import (
 	"text/tabwriter"
 	"unicode/utf8"
 
-	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -169,7 +168,7 @@ func (t *nodeTarget) findActor(c *console, query httpapi.ShowActorBody) (*httpap
 	}
 	var actor httpapi.StoredActorBody
 	err := t.callActors(c, "show", query, &actor)
-	if p, ok := errors.AsType[*edge.Problem](err); ok && p.Status == http.StatusNotFound {
+	if isNotFound(err) {
 		return nil, noSuchActor(query.Kind)
 	}
 	return &actor, err
@@ -189,15 +188,5 @@ func noSuchActor(kind string) error {
 
 // callActors makes one of the calls below /v1/actors.
 func (t *nodeTarget) callActors(c *console, call string, in, out any) error {
-	err := t.request(c, http.MethodPost, "/v1/actors/"+call, in, out)
-	if p, ok := errors.AsType[*edge.Problem](err); ok && lacksRoute(p) {
-		return errors.New("this node is older than release 0.11; name an upgraded node with --url")
-	}
-	return err
-}
-
-// lacksRoute recognizes the answer to an unknown path, which refers to the API description unless pages are served there.
-func lacksRoute(p *edge.Problem) bool {
-	unknownPath := p.Status == http.StatusNotFound && strings.Contains(p.Detail, "openapi.json")
-	return unknownPath || p.Status == http.StatusMethodNotAllowed
+	return t.request(c, http.MethodPost, "/v1/actors/"+call, in, out)
 }

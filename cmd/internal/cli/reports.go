@@ -11,7 +11,6 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 )
 
@@ -140,9 +139,6 @@ func (cmd *reportsCloseCommand) Run(c *console) error {
 func (cmd *reportsCloseCommand) closeBy(c *console) error {
 	var result httpapi.ClosedReportsBody
 	err := cmd.request(c, http.MethodDelete, "/v1/reports?by="+url.QueryEscape(cmd.By), nil, &result)
-	if problem := new(edge.Problem); errors.As(err, &problem) && problem.Status == http.StatusMethodNotAllowed {
-		return errors.New("no report was closed, because this node is older than release 0.11; name an upgraded node with --url, or close each report by its id")
-	}
 	if err != nil {
 		return err
 	}

@@ -143,9 +143,6 @@ func spark(values []float64, top float64) string {
 }
 
 func topActors(b *strings.Builder, s *topStats) {
-	if len(s.Actors) == 0 { // an older node
-		return
-	}
 	w := aligned(b)
 	fmt.Fprintf(w, "ACTOR\tRUNNING\tMAILBOX\tPANICS\tRESTARTS\tLOOPS\tLAST CRASH\n")
 	for _, a := range s.Actors {

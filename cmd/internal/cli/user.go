@@ -190,13 +190,19 @@ func (t *userTarget) change(c *console, method, path, done string) error {
 	return err
 }
 
-// explain names the user if the node does not know them. A node of an earlier release answers
-// 404 for a route that it lacks, and refers to its API description.
+// explain names the user if the node does not know them.
 func (t *userTarget) explain(err error) error {
-	if p, ok := errors.AsType[*edge.Problem](err); ok && p.Status == http.StatusNotFound && !strings.Contains(p.Detail, "openapi.json") {
+	if isNotFound(err) {
 		return fmt.Errorf("there is no user %q; see kith user list", t.User)
 	}
 	return err
+}
+
+// isNotFound reports whether a route has not found its subject. A wrong path in --url gets 404 too,
+// but that answer refers to the API description.
+func isNotFound(err error) bool {
+	p, ok := errors.AsType[*edge.Problem](err)
+	return ok && p.Status == http.StatusNotFound && !strings.Contains(p.Detail, "openapi.json")
 }
 
 func warnOfSimilar(c *console, created, existing presence.PublicID) {

@@ -84,7 +84,7 @@ func (p *publicAPI) registerActors() {
 	huma.Register(p.api, call("list-actors", "/list", "List the stored durable actors", "Includes kinds that no node has registered."), p.listActors)
 	huma.Register(p.api, call("show-actor", "/show", "Read a durable actor", "Reads the last save. It neither starts nor disturbs the actor."), p.showActor)
 	huma.Register(p.api, call("remove-actors", "/remove", "Remove a durable actor, or all of a kind",
-		"Deletes the state and the deadline, and stops the running copies, none of which can save again. Unavailable while a node of release 0.10 is a member."), p.removeActors)
+		"Deletes the state and the deadline, and stops the running copies, none of which can save again."), p.removeActors)
 }
 
 // refuseScopedKeys also refuses a key that lists every scope, because no scope covers an application's data.

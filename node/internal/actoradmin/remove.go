@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
-	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/durable"
 	"github.com/kith-nearby/kith/internal/domain/storedactor"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -31,8 +29,8 @@ type stop struct {
 }
 
 // Join makes removals reach the other nodes, and theirs this one.
-func (s *Service) Join(peers *peer.Net, view func() *cluster.View) {
-	s.peers, s.view = peers, view
+func (s *Service) Join(peers *peer.Net) {
+	s.peers = peers
 	stopCall.Handle(peers, func(_ context.Context, m stop) (struct{}, error) {
 		s.stopHere(m)
 		return struct{}{}, nil
@@ -42,9 +40,6 @@ func (s *Service) Join(peers *peer.Net, view func() *cluster.View) {
 // Remove deletes the actor that Find returns. Without a row, it still ends the copies of that key,
 // so it can be repeated after a failure.
 func (s *Service) Remove(ctx context.Context, kind, key string) (r storedactor.Removal, err error) {
-	if s.upgrading() {
-		return r, ports.ErrUpgrading
-	}
 	if actor, err := s.Find(ctx, kind, key); err == nil {
 		key = actor.Key
 	} else if !errors.Is(err, ports.ErrNotFound) {
@@ -61,9 +56,6 @@ func (s *Service) Remove(ctx context.Context, kind, key string) (r storedactor.R
 
 // RemoveKind deletes the next actors of a kind, and stops all of its copies.
 func (s *Service) RemoveKind(ctx context.Context, kind string, after storedactor.Cursor) (r storedactor.Removal, err error) {
-	if s.upgrading() {
-		return r, ports.ErrUpgrading
-	}
 	if r, err = s.Store.RemoveDurableKind(ctx, kind, after.Key); err != nil {
 		return r, portError(err)
 	}
@@ -72,15 +64,6 @@ func (s *Service) RemoveKind(ctx context.Context, kind string, after storedactor
 	}
 	r.Silent = s.stopEverywhere(ctx, stop{Kind: kind, All: true, Tenure: r.Tenure})
 	return r, nil
-}
-
-// upgrading reports whether a member runs release 0.10. It would not stop its copies, and it
-// would let one without a row save.
-func (s *Service) upgrading() bool {
-	if s.view == nil {
-		return false
-	}
-	return slices.ContainsFunc(s.view().Others, func(m cluster.Member) bool { return m.Here() && m.Outdated })
 }
 
 // stopEverywhere returns the names of the members that have not answered.

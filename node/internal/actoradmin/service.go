@@ -15,7 +15,6 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/durable"
 	"github.com/kith-nearby/kith/internal/domain/storedactor"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -54,7 +53,6 @@ type Service struct {
 	Log   *slog.Logger
 
 	peers *peer.Net // nil = there are no other nodes
-	view  func() *cluster.View
 }
 
 // List returns a page of actors.

@@ -19,10 +19,10 @@ import (
 type tellingHost struct {
 	*host.Host
 	other *tellingHost
-	// old makes the other host treat a told message as any question, which release 0.10 does.
-	old    bool
-	owns   atomic.Bool // all actors, in its own view
-	onSend func()
+	// withdraws makes it follow each told message with a withdrawal, as release 0.11 does.
+	withdraws bool
+	owns      atomic.Bool // all actors, in its own view
+	onSend    func()
 
 	mu             sync.Mutex
 	sent, received int
@@ -47,15 +47,14 @@ func (h *tellingHost) Send(all []actors.Delivery) {
 		if !ok {
 			continue
 		}
-		if q.Node, d.To.Node = 1, 0; h.old {
-			q.Ask &^= 1 << 63
-		}
-		if q.Message != nil {
-			h.mu.Lock()
-			h.sent++
-			h.mu.Unlock()
-		}
+		q.Node, d.To.Node = 1, 0
+		h.mu.Lock()
+		h.sent++
+		h.mu.Unlock()
 		h.other.Deliver(d)
+		if h.withdraws {
+			h.other.Deliver(actors.Delivery{To: d.To, Message: &actors.Question{Node: 1, Ask: q.Ask}})
+		}
 	}
 }
 
@@ -94,17 +93,19 @@ func (h *tellingHost) counts() (sent, received int) {
 	return h.sent, h.received
 }
 
-func TestTell_LeavesNoQuestionOpenOnThePreviousRelease(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a, b := twoTellingHosts(t)
-		b.owns.Store(true)
-		a.old = true
-		for range 100 { // ten times the limit of open questions
-			a.tell(t)
-		}
-		_, received := b.counts()
-		require.Equal(t, 100, received)
-	})
+func TestTell_LeavesNoQuestionOpen(t *testing.T) {
+	for _, withdraws := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			a, b := twoTellingHosts(t)
+			b.owns.Store(true)
+			a.withdraws = withdraws
+			for range 100 { // ten times the limit of open questions
+				a.tell(t)
+			}
+			_, received := b.counts()
+			require.Equal(t, 100, received)
+		})
+	}
 }
 
 func TestTell_FollowsAnActorThatHasMoved(t *testing.T) {

@@ -114,7 +114,7 @@ func (m *Monitor) keepComparing(ctx context.Context) {
 	}
 }
 
-// compare replaces the verdict. Peers that do not answer, such as those of release 0.10, have no vote.
+// compare replaces the verdict. Peers that do not answer have no vote.
 func (m *Monitor) compare(ctx context.Context, peers []asker) {
 	profiles := make([]*profile, len(peers))
 	var calls sync.WaitGroup

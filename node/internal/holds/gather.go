@@ -17,7 +17,6 @@ import (
 const gatherWait = 250 * time.Millisecond
 
 // newestCall returns a node's hold.newest as CBOR, because JSON cannot hold the NaN of an absent measurement.
-// Nodes of release 0.10 also ask before a still.
 const newestCall peer.Call[presence.UserID, []byte] = "hold-newest"
 
 func (t *Table) encodeNewest(_ context.Context, user presence.UserID) ([]byte, error) {

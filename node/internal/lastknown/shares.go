@@ -27,10 +27,6 @@ func (k *Positions) Changed(c *store.Change) {
 	if s := c.Share; s != nil && k.keep > 0 {
 		k.shares.add(share{s.User, s.Friend.ID}, presence.Millis(k.now().UnixMilli()))
 	}
-	// Release 0.10 suspends a user without telling the friends, so their next periodic read must reach the store.
-	if l := c.Lockout; l != nil && k.keep > 0 && l.Access.Suspended {
-		k.shares.add(share{user: l.User}, presence.Millis(k.now().UnixMilli()))
-	}
 }
 
 func (a *shareChanges) add(s share, now presence.Millis) {

@@ -31,9 +31,9 @@ type Identity struct {
 	Members  int               // that its gossip shows, itself included
 	Database string            // the random id stored in its database
 	Settings map[string]string // by configuration key; must be equal on all nodes
-	Kinds    []Kind            // release 0.10 sends none
-	PushKey  string            // see PushKey
-	Problem  string            // what keeps it from working, and what to do; "" = nothing
+	Kinds    []Kind
+	PushKey  string // see PushKey
+	Problem  string // what keeps it from working, and what to do; "" = nothing
 	Now      time.Time
 	Skew     time.Duration `json:"-"` // by how much its clock is at least ahead (or behind) of the caller's
 

@@ -20,7 +20,7 @@ type recallRequest struct{ Users []presence.UserID }
 const maxRecalls = 1 << 14
 
 // requestRecalls asks each home to replay the trackers of its users. It does not repeat a call that
-// fails, as it does with release 0.10: the tracker then counts again from its next report.
+// fails: the tracker then counts again from its next report.
 func (c Cluster) requestRecalls(ctx context.Context, homes map[presence.UserID]routing.Home) {
 	view, byNode := c.Others.View(), map[presence.Node][]presence.UserID{}
 	for user, home := range homes {

@@ -9,11 +9,9 @@ import (
 func (db *DB) Lease(ctx context.Context, name, holder string, ttl time.Duration) (held bool, err error) {
 	err = db.backend.Write(ctx, Write{Lock: LeaseRow}, func(ctx context.Context, tx Tx) error {
 		// Without NOT EXISTS, each losing attempt would lock the row, which PostgreSQL writes to its log.
-		// Release 0.6 takes an expiry that differs from own_expires for the sign of an older node.
-		done, err := tx.ExecContext(ctx, `WITH until AS MATERIALIZED (SELECT `+db.dialect.NowMillis+` + ?3 AS at)
-			INSERT INTO lease (name, holder, expires, own_expires) SELECT ?1, ?2, at, at FROM until
+		done, err := tx.ExecContext(ctx, `INSERT INTO lease (name, holder, expires) SELECT ?1, ?2, `+db.dialect.NowMillis+` + ?3
 			WHERE NOT EXISTS (SELECT 1 FROM lease WHERE name = ?1 AND holder <> ?2 AND expires > `+db.dialect.NowMillis+`)
-			ON CONFLICT (name) DO UPDATE SET holder = excluded.holder, expires = excluded.expires, own_expires = excluded.expires
+			ON CONFLICT (name) DO UPDATE SET holder = excluded.holder, expires = excluded.expires
 			WHERE lease.holder = excluded.holder OR lease.expires <= `+db.dialect.NowMillis, name, holder, ttl.Milliseconds())
 		if err != nil {
 			return err
