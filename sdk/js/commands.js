@@ -15,7 +15,6 @@ export class Commands {
   #request;
   #call;
   #pause;
-  #leftStrangers = false; // leaveStrangers() was called after the last meetStrangers()
 
   /** @param {Transport} transport */
   constructor({ request, call, pause }) {
@@ -36,20 +35,11 @@ export class Commands {
 
   /** Shows strangers nearby to the user, and the user to them, for a time. @param {OptIn} [options] */
   async meetStrangers({ for_s, name, card, linger, pool } = {}) {
-    this.#leftStrangers = false;
-    if ([card, linger, pool].every((field) => field === undefined)) return void (await this.#request({ type: "strangers", on: true, for_s, name }));
-    try {
-      // On the socket, a 0.5 node would ignore these fields, and list a pool's member in public.
-      await this.#call("PUT", ["strangers"], { for_s, name, card, linger, pool }, true);
-    } finally {
-      // An opt-out on the socket may have overtaken the request. The outbox reports the outcome.
-      if (this.#leftStrangers) this.leaveStrangers().catch(() => {});
-    }
+    await this.#request({ type: "strangers", on: true, for_s, name, card, linger, pool });
   }
 
   /** @param {{end_matches?: boolean}} [options] */
   async leaveStrangers({ end_matches } = {}) {
-    this.#leftStrangers = true;
     await this.#request({ type: "strangers", on: false, ...(end_matches && { end_matches }) });
   }
 

@@ -32,7 +32,7 @@ export interface Stranger {
 export interface Strangers extends Readonly<Omit<OptIn, "for_s">> {
   /** Whether the user has opted in. */
   readonly on: boolean;
-  /** "ok", or why the user sees nobody. With "limit", "lingering" or "unavailable", others may still see the user; on a 0.6 server also with "no_fix" and `linger`. A 0.5 server does not send it. */
+  /** "ok", or why the user sees nobody. With "limit", "lingering" or "unavailable", others may still see the user. */
   readonly status?: "ok" | "off" | "no_fix" | "rough" | "hidden" | "limit" | "lingering" | "unavailable";
   /** Why the status is "unavailable". The server tries again at `next`. With "no_fix", "unconfirmed" asks for another fix, at least 5 s after the last. */
   readonly cause?: "database" | "timeout" | "settings" | "unconfirmed";

@@ -165,7 +165,7 @@ export interface Me {
   readonly blocked?: ReadonlySet<string>;
   /** The pools that the user may join, from the token or from an invite; absent = none. */
   readonly pools?: readonly string[];
-  /** Whether the server keeps the user's fixes. A server of release 0.10 does not say. */
+  /** Whether the server keeps the user's fixes. */
   readonly history?: boolean;
 }
 

@@ -335,7 +335,6 @@ export class KithClient extends Commands {
     this.#socket.send({ type: "connect", ...who, device, radius_m, ack_delay_ms, ping_s, view, self: self || undefined, rooms: true, absent_events: true });
   }
 
-  // An older server answers unknown_type, and keeps sending views.
   #tellView() {
     this.#ask({ type: "view", on: !this.#background }).catch((error) => error.temporary && this.#state === "open" && this.#timers.after("view", this.#times.repeat, () => this.#tellView()));
   }

@@ -119,15 +119,14 @@ function useSetting(live, wanted) {
     const me = await (await live.call("GET", "me")).json();
     if (me.arrivals_chosen) answered.add(live);
     setOn(me.share_arrivals);
-    return me.share_arrivals;
   };
   const online = wanted && isOnline(live);
   useEffect(() => void (online && run(read)), [online]);
   /** @param {boolean} share @param {() => void} [onSaved] */
   const choose = (share, onSaved) => busy || run(async () => {
     await live.call("PUT", "me", { body: { share_arrivals: share } });
-    // A node of release 0.6 ignores the field and reports success.
-    if ((await read()) !== share) throw new APIError(0, "The server did not confirm this choice. Try again later.");
+    answered.add(live);
+    setOn(share);
     onSaved?.();
   });
   return { on, busy, error, choose };

@@ -19,19 +19,8 @@ const mostRemembered = 20;
 const cardBytes = 512;
 const noPool = "\n"; // no pool has this name
 
-/** The pools that a token lists. The server checks them. @param {string} token @returns {string[]} */
-function poolsOf(token) {
-  try {
-    const payload = atob(token.split(".")[1].replaceAll("-", "+").replaceAll("_", "/"));
-    const claims = JSON.parse(new TextDecoder().decode(Uint8Array.from(payload, (c) => c.charCodeAt(0))));
-    return [claims.kith_pools].flat().filter((pool) => typeof pool === "string");
-  } catch {
-    return [];
-  }
-}
-
-/** A node of release 0.9 does not list the user's pools, so the token is read too. @param {Live} live */
-export const offeredPools = (live) => [...new Set([...(live.mine.pools ?? []), ...poolsOf(live.me.token), live.discovery.lastPool].filter(Boolean))];
+/** @param {Live} live */
+export const offeredPools = (live) => [...new Set([...(live.mine.pools ?? []), live.discovery.lastPool].filter(Boolean))];
 
 /** @typedef {{pool: string, hours?: string, linger?: boolean}} Terms The pool is "" for the public. */
 
@@ -110,10 +99,8 @@ export function OptInForm({ live, onStart, onClose }) {
       if (new Blob([JSON.stringify(card)]).size > cardBytes) throw new Error("Your listing is too long. Shorten “About you” or remove some interests.");
       const { linger, pool } = form;
       const for_s = form.hours ? Number(form.hours) * 3600 : Math.max(1, Math.floor((until - live.now()) / 1000));
-      // A plain opt-in also works while a cluster is being upgraded.
-      const plain = !now.on && !linger && Object.keys(card).length === 0;
       if (!now.on) onStart();
-      await live.awake().meetStrangers({ for_s, name: form.name.trim(), pool, ...(!plain && { card, linger }) }).catch((/** @type {{code?: string}} */ error) => {
+      await live.awake().meetStrangers({ for_s, name: form.name.trim(), pool, card, linger }).catch((/** @type {{code?: string}} */ error) => {
         if (error.code !== "forbidden") throw error;
         setForbidden(true);
         throw new Error("Your sign-in does not include this group. Sign in again, or choose who else can see you.");

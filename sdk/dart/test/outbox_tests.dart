@@ -194,21 +194,16 @@ final Map<String, WorldTest> outboxTests = {
     same(w.file.readAsStringSync(), erased);
     same((w.create(stored: 'alice').pending, w.client.durable), (0, true));
   },
-  'an opt-in by HTTP follows a waiting opt-out, and a later opt-out is repeated after it': (w) async {
+  'an opt-in with a pool follows a waiting opt-out on the socket': (w) async {
     final client = w.create()..start();
     client.leaveStrangers().ignore();
-    w.responses.add((200, '{}'));
     final met = outcome(client.meetStrangers(pool: 'fair'));
     await w.accept();
+    await w.ok();
+    await w.ok();
+    same(await met, 'ok');
     same(w.calls, <String>[]);
-    w.onCall = () => client.leaveStrangers().ignore();
-    await w.ok();
-    same((await met, w.calls.single), ('ok', 'PUT https://kith.test/base/v1/me/strangers'));
-    await w.ok();
-    same(w.socket.frames.where((frame) => frame['type'] == 'strangers').map((frame) => frame['on']), [
-      false,
-      false,
-      false,
-    ]);
+    final sent = w.socket.frames.where((frame) => frame['type'] == 'strangers');
+    same(sent.map((frame) => (frame['on'], frame['pool'])), [(false, null), (true, 'fair')]);
   },
 };

@@ -17,8 +17,8 @@ func (c *Client) SetBackground(ctx context.Context, on bool) error {
 	c.background = on
 	c.mu.Unlock()
 	err := c.do(ctx, viewFrame(on))
-	if refused, ok := errors.AsType[*ServerError](err); errors.Is(err, ErrNotConnected) || ok && refused.Code == "unknown_type" {
-		return nil // an older server keeps sending views
+	if errors.Is(err, ErrNotConnected) {
+		return nil // the next connection states it
 	}
 	return err
 }

@@ -52,7 +52,7 @@ type Strangers struct {
 	MinPeople int        `json:"min_people"` // a cell with fewer people shows nobody
 	Next      int64      `json:"next"`       // unix milliseconds of the next change; 0 = the user does not meet strangers
 	Until     int64      `json:"until"`      // unix milliseconds when it ends by itself
-	Status    string     `json:"status"`     // ok, or why the user sees nobody: off, no_fix, rough, hidden, limit, lingering, unavailable; "" from a 0.5 server
+	Status    string     `json:"status"`     // ok, or why the user sees nobody: off, no_fix, rough, hidden, limit, lingering, unavailable
 	Cause     string     `json:"cause"`      // of unavailable: database, timeout, settings; of no_fix: unconfirmed, which asks for another fix after 5 s
 	CellM     float64    `json:"cell_m"`     // the side of a cell, in metres; 0 = 1000
 	More      string     `json:"more"`       // only from ListStrangers: the cursor of the next page
@@ -80,8 +80,8 @@ func (c *Client) MeetStrangers(ctx context.Context, length time.Duration, name s
 }
 
 // MeetStrangersAs is like MeetStrangers, and replaces the user's alias, card and lingering.
-// The pool changes only with Pool or Public. It uses HTTP, because on the socket a 0.5 node
-// would ignore the pool. It follows the waiting choices, and needs a connection only for those.
+// The pool changes only with Pool or Public. It uses HTTP. It follows the waiting choices, and
+// needs a connection only for those.
 func (c *Client) MeetStrangersAs(ctx context.Context, length time.Duration, as Listing) error {
 	c.leftStrangers.Store(false)
 	pool := &as.Pool

@@ -30,20 +30,14 @@ test("a new connection begins without strangers", () => {
   assert.deepEqual([strangers.now.on, strangers.now.near.length], [false, 0]);
 });
 
-test("an opt-in by HTTP follows a waiting opt-out, and a later opt-out is repeated after it", async () => {
-  const answers = [];
-  const w = await offline({ fetch: () => new Promise((resolve) => answers.push(resolve)) });
+test("an opt-in with a pool follows a waiting opt-out on the socket", async () => {
+  const w = await offline();
   follow(w.client.leaveStrangers());
-  const met = follow(w.client.meetStrangers({ pool: "fair" }));
+  const met = follow(w.client.meetStrangers({ pool: "fair", linger: true, card: { text: "Hi" } }));
   await w.welcome();
-  assert.equal(answers.length, 0);
-  assert.deepEqual([(await confirm(w)).map(({ on }) => on), answers.length], [[false], 1]);
-
-  follow(w.client.leaveStrangers());
-  assert.equal((await confirm(w)).length, 1, "an opt-out does not wait for HTTP");
-  answers[0]({ ok: true });
-  await settle();
-  assert.deepEqual([met.code, (await confirm(w)).map(({ on }) => on)], ["ok", [false]]);
+  const sent = [...(await confirm(w)), ...(await confirm(w))];
+  assert.deepEqual(sent.map(({ on, pool, linger, card }) => [on, pool, linger, card]), [[false, undefined, undefined, undefined], [true, "fair", true, { text: "Hi" }]]);
+  assert.equal(met.code, "ok");
 });
 
 test("a reply is repeated with its key after a lost response or a server error, but not after a refusal", async () => {

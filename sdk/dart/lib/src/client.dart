@@ -45,7 +45,6 @@ final class KithClient {
   late final _api = _Api(_session);
   late final _near = _View(_events.add, far: false), _far = _View(_events.add, far: true);
   Strangers _strangers = Strangers._(const {'status': 'off'}, null);
-  bool _leftStrangers = false; // leaveStrangers was called after the last meetStrangers
   bool _background = false, _connectedInBackground = false, _watchingFar = false, _visible = false;
   Timer? _storageRetry;
   Future<List<Choice>>? _signOut;
@@ -173,23 +172,19 @@ final class KithClient {
     bool? linger,
     String? pool,
   }) async {
-    final basic = {'for_s': ?duration?.inSeconds, 'name': ?name};
-    final extra = {'card': ?card, 'linger': ?linger, 'pool': ?pool};
-    _leftStrangers = false;
-    try {
-      // On the socket, a 0.5 node would ignore the extra fields, and list a pool's member in public.
-      await (extra.isEmpty
-          ? _session.request({'type': 'strangers', 'on': true, ...basic})
-          : _api.call('PUT', ['strangers'], body: {...basic, ...extra}));
-    } finally {
-      // An opt-out on the socket may have overtaken the HTTP request. The outbox reports the outcome.
-      if (extra.isNotEmpty && _leftStrangers) leaveStrangers().ignore();
-    }
+    await _session.request({
+      'type': 'strangers',
+      'on': true,
+      'for_s': ?duration?.inSeconds,
+      'name': ?name,
+      'card': ?card,
+      'linger': ?linger,
+      'pool': ?pool,
+    });
   }
 
   /// Opts out. With [endMatches], the user also stops sharing with every match.
   Future<void> leaveStrangers({bool endMatches = false}) async {
-    _leftStrangers = true;
     await _session.request({'type': 'strangers', 'on': false, if (endMatches) 'end_matches': true});
   }
 
@@ -372,7 +367,6 @@ final class KithClient {
     }
   }
 
-  // An older server answers unknown_type, and keeps sending views.
   void _sendView() => _persist('view', () => _session.ask({'type': 'view', 'on': !_background})).ignore();
 
   void _onConnected(_Json frame) {

@@ -26,8 +26,7 @@ final class Strangers {
   final DateTime? next, until;
 
   /// `ok`, or why the user sees nobody: `off`, `no_fix`, `rough`, `hidden`, `limit`, `lingering` or `unavailable`.
-  /// With the last three, others may still see the user; on a 0.6 server also with `no_fix` and [linger]. Null from a
-  /// 0.5 server.
+  /// With the last three, others may still see the user.
   final String? status;
 
   /// Why the status is `unavailable`: `database`, `timeout` or `settings`. The server tries again at [next].
