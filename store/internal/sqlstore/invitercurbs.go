@@ -56,23 +56,15 @@ func (db *DB) inheritedKept() inherited {
 // from selects the curbs of some givers. Here and in toward, users completes a condition, as in "= ?2".
 func (q inherited) from(users string) string {
 	return q.query(friendsOfGiver, func(s restrictionSource) string {
-		return s.table + " t" + q.lookUp("stay_inviter", "i", s.where) + s.giver + " " + users
+		return s.table + " t" + q.db.lookedUp("stay_inviter", "i", s.where) + " WHERE " + s.giver + " " + users
 	})
 }
 
 // toward selects the curbs of some viewers.
 func (q inherited) toward(users string) string {
 	return q.query(friendsOfInviter, func(s restrictionSource) string {
-		return "stay_inviter i" + q.lookUp(s.table, "t", s.where) + "i.peer " + users
+		return "stay_inviter i" + q.db.lookedUp(s.table, "t", s.where) + " WHERE i.peer " + users
 	})
-}
-
-// lookUp joins a table by one search per preceding row, whatever the statistics say. A condition must follow.
-func (q inherited) lookUp(table, alias, on string) string {
-	if q.db.dialect.Lateral {
-		return " CROSS JOIN LATERAL (SELECT * FROM " + table + " " + alias + " WHERE " + on + " OFFSET 0) " + alias + " WHERE "
-	}
-	return " CROSS JOIN " + table + " " + alias + " WHERE " + on + " AND "
 }
 
 // query omits the giver's friends, and the peers whose chain reaches the inviter only through the

@@ -24,8 +24,8 @@ func poolFrom(parameter string) string {
 	return "CASE WHEN meeting.chosen <= " + parameter + " OR meeting.was_pool = meeting.pool THEN meeting.pool END"
 }
 
-// lookedUp joins the one row of a table that a condition selects. The planner cannot choose to scan
-// the table instead, as it would with a plan that it has made for a large pool.
+// lookedUp joins the rows of a table that a condition selects, by one search per preceding row. The
+// planner cannot choose to scan the table instead, as it would with a plan that it has made for a large pool.
 func (db *DB) lookedUp(table, alias, condition string) string {
 	if db.dialect.Lateral {
 		return fmt.Sprintf(" CROSS JOIN LATERAL (SELECT * FROM %s %s WHERE %s OFFSET 0) %[2]s", table, alias, condition)
