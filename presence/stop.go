@@ -11,7 +11,6 @@ type Stop struct {
 	At   geo.Point
 	Last Millis
 	Best float32 // its accuracy in metres
-
 }
 
 // Format prints s without its position, whatever the verb.
