@@ -35,12 +35,7 @@ type target struct {
 	isBlock  bool                   // the call names an entry of the user's list of blocked strangers
 }
 
-// Greet implements ports.Strangers.
-func (s Strangers) Greet(ctx context.Context, user presence.UserID, op ports.FriendOp, id presence.StrangerID) error {
-	return s.CallStranger(ctx, user, ports.StrangerCall{Op: op, ID: id})
-}
-
-// CallStranger implements ports.Greetings. Its result does not depend on anything that the
+// CallStranger implements ports.Strangers. Its result does not depend on anything that the
 // stranger has done, including erasure.
 func (s Strangers) CallStranger(ctx context.Context, user presence.UserID, c ports.StrangerCall) error {
 	db, ok := s.Store.(store.Greetings)
@@ -236,7 +231,7 @@ func (s Strangers) announce(ctx context.Context, change *store.Change, err, limi
 	return s.publish(ctx, change)
 }
 
-// StrangerBlocks implements ports.Greetings.
+// StrangerBlocks implements ports.Strangers.
 func (s Strangers) StrangerBlocks(ctx context.Context, user presence.UserID) ([]ports.StrangerBlock, error) {
 	db, ok := s.Store.(store.Greetings)
 	if !ok {
@@ -250,7 +245,7 @@ func (s Strangers) StrangerBlocks(ctx context.Context, user presence.UserID) ([]
 	return blocks, GatewayError(err)
 }
 
-// LiftBlock implements ports.Greetings.
+// LiftBlock implements ports.Strangers.
 func (s Strangers) LiftBlock(ctx context.Context, user presence.UserID, id string) error {
 	db, ok := s.Store.(store.Greetings)
 	if !ok {

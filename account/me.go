@@ -32,7 +32,7 @@ func (o *turns) lock(x, y presence.UserID) (unlock func()) {
 	}
 }
 
-// Attached implements ports.Accounts. It reads until nothing differs, because a change may be
+// Attached implements ports.SocketAccounts. It reads until nothing differs, because a change may be
 // announced between a reading and its message.
 func (a *Accounts) Attached(ctx context.Context, user presence.UserID, told ports.Self) error {
 	defer a.ordered(user, user)()
@@ -47,7 +47,7 @@ func (a *Accounts) Attached(ctx context.Context, user presence.UserID, told port
 	}
 }
 
-// Arrive implements socket.Arrivals.
+// Arrive implements ports.SocketAccounts.
 func (a *Accounts) Arrive(ctx context.Context, user presence.UserID) (self ports.Self, asked, inRooms bool, err error) {
 	db, ok := a.Store.(store.Arrivals)
 	if !ok {

@@ -18,12 +18,7 @@ type Strangers struct {
 	Rules *presence.Strangers
 }
 
-// Meet implements ports.Strangers.
-func (s Strangers) Meet(ctx context.Context, user presence.UserID, until presence.Millis, name *string) (begin func(), err error) {
-	return s.OptIn(ctx, user, presence.MeetingChange{Until: until, Name: name}, "")
-}
-
-// OptIn implements ports.StrangerLists.
+// OptIn implements ports.Strangers.
 func (s Strangers) OptIn(ctx context.Context, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
 	begin, err = s.changeMeeting(ctx, user, c, pools)
 	// A later opt-in replaces the opt-out, but is no consent to the shares.
@@ -106,7 +101,7 @@ func extended(c presence.MeetingChange) bool {
 	return m.Pool != "" || m.Card != "" || m.Linger
 }
 
-// Side implements ports.StrangerLists.
+// Side implements ports.Strangers.
 func (s Strangers) Side() int { return s.Rules.Side() }
 
 // begin tells the user's actor what was decided last: of two connections that decide at the

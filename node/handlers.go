@@ -40,7 +40,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 	greeted := greetings.Service{Store: n.store, Config: &n.cfg, Sync: n.common.changes.Sync, Now: n.now}
 	reports := greetings.Reports{Store: n.store, Now: n.now}
 	public := httpapi.NewPublicHandler(c, httpapi.HTTPPorts{
-		Rooms: n.holds.Rooms(n.rooms), RoomPeers: n.rooms, RoomActors: &n.app.Rooms, Router: n.router, Far: far, Places: n.alerts, SOS: n.holds.SOS(n.alerts), Choices: n.alerts, Push: n.pushPort(), PushTests: n.common.push, Ntfy: n.common.push.Ntfy(),
+		Rooms: n.holds.Rooms(n.rooms), RoomPeers: n.rooms, RoomActors: &n.app.Rooms, Router: n.router, Far: far, Places: n.alerts, SOS: n.holds.SOS(n.alerts), Choices: n.alerts, Push: n.pushPort(), Notifications: n.common.push,
 		Live: actorsOf, Links: n.holds.Links(follow), Views: n.views, Accounts: n.holds.Accounts(n.accounts), Operator: n.accounts,
 		TrackerIDs: n.store, Users: n.store, Keys: n.keys, SignIns: n.keys, OwnInvites: own, Phones: n.trackers,
 		Conversations: greeted, Pools: greeted, Reports: reports, StoredActors: n.stored,

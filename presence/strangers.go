@@ -223,6 +223,8 @@ type Lookout struct {
 type Pages interface {
 	// Page returns the part with a number, from 0, and whether another follows.
 	Page(n int) (near []Stranger, more bool)
+	// Digest identifies the people before part n.
+	Digest(n int) string
 }
 
 // Format prints l without anybody in it, whatever the verb.

@@ -92,7 +92,7 @@ func AppendStrangers(b []byte, v uint64, full bool, l *presence.Lookout, near []
 }
 
 // AppendLookoutPage appends page n of the list as the body of an HTTP response. `more` is the next page's number,
-// followed by a dot and a digest of the earlier pages if the list has one.
+// followed by a dot and a digest of the earlier pages.
 func AppendLookoutPage(b []byte, l *presence.Lookout, n int) []byte {
 	near, more := l.Near, l.Pages != nil
 	if n > 0 {
@@ -102,11 +102,7 @@ func AppendLookoutPage(b []byte, l *presence.Lookout, n int) []byte {
 	}
 	b = appendArray(b, `{"near":`, near, appendStranger)
 	if more {
-		cursor := strconv.Itoa(n + 1)
-		if pages, ok := l.Pages.(interface{ Digest(n int) string }); ok {
-			cursor += "." + pages.Digest(n+1)
-		}
-		b = appendPlain(b, `,"more":"`, cursor)
+		b = appendPlain(b, `,"more":"`, strconv.Itoa(n+1)+"."+l.Pages.Digest(n+1))
 	}
 	return append(appendLookout(b, l), '}')
 }

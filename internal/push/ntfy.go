@@ -39,13 +39,9 @@ var (
 	accessToken = regexp.MustCompile(`^[!-~]{0,200}$`)
 )
 
-// Ntfy returns the port for topics.
-func (s *Service) Ntfy() ports.Ntfy { return topics{s} }
-
-type topics struct{ *Service }
-
-func (t topics) SubscribeTopic(ctx context.Context, user presence.UserID, device presence.DeviceID, topic, token string) (string, error) {
-	u, err := t.cfg.checkTopic(strings.TrimSpace(topic))
+// SubscribeTopic implements ports.Notifications.
+func (s *Service) SubscribeTopic(ctx context.Context, user presence.UserID, device presence.DeviceID, topic, token string) (string, error) {
+	u, err := s.cfg.checkTopic(strings.TrimSpace(topic))
 	if token = strings.TrimSpace(token); err == nil && !accessToken.MatchString(token) {
 		err = fmt.Errorf("%w: copy it from the ntfy server; it begins with tk_", ports.ErrNtfyToken)
 	}
@@ -60,10 +56,10 @@ func (t topics) SubscribeTopic(ctx context.Context, user presence.UserID, device
 		},
 		ID: hex.EncodeToString(sum[:16]), User: user, Service: u.Host + ntfyService,
 	}
-	if err := t.store.AddPushSubscription(ctx, stored, t.now()); err != nil {
+	if err := s.store.AddPushSubscription(ctx, stored, s.now()); err != nil {
 		return "", account.GatewayError(err)
 	}
-	t.activate()
+	s.activate()
 	return stored.ID, nil
 }
 

@@ -37,7 +37,7 @@ func topicServer(t *testing.T, statuses ...int) (url string, got chan string) {
 }
 
 func (f *fixture) topic(user presence.UserID, url, token string) string {
-	id, err := f.Ntfy().SubscribeTopic(f.t.Context(), user, "", url, token)
+	id, err := f.SubscribeTopic(f.t.Context(), user, "", url, token)
 	require.NoError(f.t, err)
 	return id
 }
@@ -52,11 +52,11 @@ func TestP4_OnlyTheOperatorsNtfyServerMayBePrivate(t *testing.T) {
 		other + "/a", strings.Replace(other, "http:", "https:", 1) + "/a", strings.Replace(own, "//", "//user:password@", 1) + "/a",
 		"", "a", own, own + "/", own + "/a/b", own + "/a?template=yes", own + "/a#b", own + "/a%0Ab", own + "/../a", own + "/" + strings.Repeat("a", 65),
 	} {
-		_, err := f.Ntfy().SubscribeTopic(t.Context(), f.ann, "", topic, "")
+		_, err := f.SubscribeTopic(t.Context(), f.ann, "", topic, "")
 		require.ErrorIs(t, err, ports.ErrNtfyTopic, topic)
 		require.NotContains(t, err.Error(), "127.0.0.1", "P7")
 	}
-	_, err := f.Ntfy().SubscribeTopic(t.Context(), f.ann, "", own+"/a", "tk_a\r\nX-Email: a")
+	_, err := f.SubscribeTopic(t.Context(), f.ann, "", own+"/a", "tk_a\r\nX-Email: a")
 	require.ErrorIs(t, err, ports.ErrNtfyToken)
 
 	f.topic(f.ann, own+"/a", "")

@@ -63,7 +63,7 @@ type Store interface {
 	ChangePushAllowance(ctx context.Context, service string, now presence.Millis, change func(*notify.Allowance)) error
 }
 
-// Service implements ports.Push and owns the senders.
+// Service implements ports.Push and ports.Notifications, and owns the senders.
 type Service struct {
 	cfg       Config
 	store     Store
@@ -131,7 +131,7 @@ func (s *Service) Subscribe(ctx context.Context, user presence.UserID, sub prese
 	return stored.ID, nil
 }
 
-// Unsubscribe implements ports.Push.
+// Unsubscribe implements ports.Notifications.
 func (s *Service) Unsubscribe(ctx context.Context, user presence.UserID, id string) error {
 	return account.GatewayError(s.store.DeletePushSubscription(ctx, user, id))
 }
@@ -142,7 +142,7 @@ func (s *Service) Subscriptions(ctx context.Context, user presence.UserID) ([]no
 	return all, account.GatewayError(err)
 }
 
-// SendTest implements ports.PushTests.
+// SendTest implements ports.Notifications.
 func (s *Service) SendTest(ctx context.Context, user presence.UserID) error {
 	return account.GatewayError(s.store.QueuePushTest(ctx, user, s.now()))
 }

@@ -31,7 +31,7 @@ type AdminConfig struct {
 	Hosts []string
 	Page  http.Handler    // the operator's page; nil = nothing
 	Stats *Stats          // nil = no GET /v1/stats
-	Users ports.Inspector // with Hub: who can be traced; nil = nobody
+	Users ports.Explainer // with Hub: who can be traced and explained; nil = nobody
 	Hub   *socket.Hub
 
 	OpenReports func(context.Context) (int, error) // nil = health does not count them
@@ -71,9 +71,7 @@ func NewAdminHandler(cfg AdminConfig, cluster ports.Cluster, gatherer prometheus
 	}
 	if cfg.Users != nil {
 		mux.HandleFunc(socket.TraceRoute, socket.TraceHandler(cfg.Users, cfg.Hub))
-	}
-	if users, ok := cfg.Users.(explainer); ok {
-		mux.HandleFunc("GET /v1/users/{viewer}/sees/{user}", whyHandler(users))
+		mux.HandleFunc("GET /v1/users/{viewer}/sees/{user}", whyHandler(cfg.Users))
 	}
 	slots := make(chan struct{}, adminSlots)
 	e := &edge.Port{

@@ -14,12 +14,7 @@ import (
 // explainWithin is less than the timeout of kith why and of the operator's page.
 const explainWithin = 4 * time.Second
 
-// explainer is an optional extension of ports.Inspector.
-type explainer interface {
-	Why(ctx context.Context, viewer, user presence.PublicID) (ports.Explanation, error)
-}
-
-func whyHandler(users explainer) http.HandlerFunc {
+func whyHandler(users ports.Explainer) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var ids [2]presence.PublicID
 		for i, field := range []string{"viewer", "user"} {

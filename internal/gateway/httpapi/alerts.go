@@ -44,11 +44,10 @@ func (p *publicAPI) registerAlerts() {
 	op := call("choose-alerts", http.MethodPut, "/v1/me/alerts/{user}", "Choose the push notifications about a friend")
 	op.Description = "Replaces the previous choice; an absent field is false. An SOS is always sent. 404: the user is not my friend."
 	huma.Register(p.api, op, p.chooseAlerts)
-	defaults, ok := p.ports.Choices.(ports.AlertDefaults)
-	op = p.userOperation("choose-all-alerts", http.MethodPut, "/v1/me/alerts", "Choose the push notifications about all friends", ok, "alerts are not available on this server")
+	op = call("choose-all-alerts", http.MethodPut, "/v1/me/alerts", "Choose the push notifications about all friends")
 	op.Description = "Replaces the choice for each friend, and is the choice for later friends. After a failure, repeat the request."
 	huma.Register(p.api, op, func(ctx context.Context, in *struct{ Body AlertChoiceBody }) (*struct{}, error) {
-		return p.noContent(defaults.ChooseForAll(ctx, callerOf(ctx).id, in.Body.choice("")), "no such user")
+		return p.noContent(p.ports.Choices.ChooseForAll(ctx, callerOf(ctx).id, in.Body.choice("")), "no such user")
 	})
 }
 
@@ -69,12 +68,10 @@ func (p *publicAPI) listAlerts(ctx context.Context, _ *struct{}) (*struct{ Body 
 	for i, c := range all {
 		body.Alerts[i] = AlertBody{c.Friend, choiceBody(c)}
 	}
-	if defaults, ok := p.ports.Choices.(ports.AlertDefaults); ok {
-		if c, err := defaults.DefaultChoice(ctx, callerOf(ctx).id); err == nil {
-			body.All = new(choiceBody(c))
-		} else if !errors.Is(err, ports.ErrNotFound) {
-			return nil, p.fail(err)
-		}
+	if c, err := p.ports.Choices.DefaultChoice(ctx, callerOf(ctx).id); err == nil {
+		body.All = new(choiceBody(c))
+	} else if !errors.Is(err, ports.ErrNotFound) {
+		return nil, p.fail(err)
 	}
 	return &struct{ Body AlertsBody }{body}, nil
 }

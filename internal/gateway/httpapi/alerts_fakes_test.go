@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
@@ -22,6 +23,7 @@ const annsBrowser = presence.BrowserKeyPrefix + "ANN"
 // alertNode is a bench with the ports of alerts. They record their calls, and return what the test sets.
 type alertNode struct {
 	*bench
+	otherAlertPorts
 	calls       []string
 	err         error
 	places      []presence.OwnPlace
@@ -30,10 +32,18 @@ type alertNode struct {
 	choices     []presence.AlertChoice
 }
 
+// otherAlertPorts has the methods that no test here calls.
+type otherAlertPorts struct {
+	ports.Places
+	ports.SOS
+	ports.AlertChoices
+	ports.Notifications
+}
+
 func newAlertNode(t *testing.T, change func(*HTTPConfig, *HTTPPorts)) *alertNode {
 	n := &alertNode{bench: newBench(t, nil)}
 	cfg := HTTPConfig{Now: func() time.Time { return n.now }, Durable: edgetest.Patience, RequestsPerS: 1, Requests: 1000}
-	p := HTTPPorts{Live: n, Views: n, Accounts: n, Hub: n.hub, Keys: appAndBrowserKeys{}, Places: n, SOS: n, Choices: n, Push: n}
+	p := HTTPPorts{Live: n, Views: n, Accounts: n, Readiness: n, Hub: n.hub, Keys: appAndBrowserKeys{}, Places: n, SOS: n, Choices: n, Push: n, Notifications: n}
 	if change != nil {
 		change(&cfg, &p)
 	}
@@ -79,12 +89,24 @@ func (n *alertNode) TakeTransitions(_ context.Context, user presence.UserID, dev
 	return n.transitions, n.note("take", user, device)
 }
 
-func (n *alertNode) SetSOS(_ context.Context, user presence.UserID, on bool, _ ...presence.Fix) (int, error) {
-	return 3, n.note("sos", user, on, "fixes", len(n.history[user]))
+func (n *alertNode) Offers(context.Context, presence.UserID) ([]presence.PlaceOffer, error) {
+	return nil, nil
 }
 
-func (n *alertNode) ActiveSOS(context.Context, presence.UserID) ([]presence.Alert, error) {
-	return nil, nil
+func (n *alertNode) TrackerRegions(context.Context, presence.UserID, presence.DeviceID) ([]presence.OwnPlace, string, presence.Millis, error) {
+	return nil, "", 0, nil
+}
+
+func (n *alertNode) PressSOS(_ context.Context, user presence.UserID, _ presence.DeviceID, _ ...presence.Fix) (friends, reachable int, err error) {
+	return 3, 2, n.note("sos", user, true, "fixes", len(n.history[user]))
+}
+
+func (n *alertNode) EndSOS(_ context.Context, user presence.UserID) (int, error) {
+	return 3, n.note("sos", user, false, "fixes", len(n.history[user]))
+}
+
+func (n *alertNode) DefaultChoice(context.Context, presence.UserID) (presence.AlertChoice, error) {
+	return presence.AlertChoice{}, ports.ErrNotFound
 }
 
 func (n *alertNode) Choose(_ context.Context, user presence.UserID, c presence.AlertChoice) error {
@@ -100,6 +122,10 @@ func (n *alertNode) PublicKey() string { return "BKey" }
 
 func (n *alertNode) Subscribe(_ context.Context, user presence.UserID, s presence.PushSubscription) (string, error) {
 	return "s1", n.note("subscribe", user, s.Endpoint, s.P256DH, s.Auth, s.Device)
+}
+
+func (n *alertNode) Subscriptions(context.Context, presence.UserID) ([]notify.ListedSubscription, error) {
+	return []notify.ListedSubscription{}, nil
 }
 
 func (n *alertNode) Unsubscribe(_ context.Context, user presence.UserID, id string) error {

@@ -98,7 +98,7 @@ func TestHT3_BadPlaces(t *testing.T) {
 
 func TestSOS(t *testing.T) {
 	n := newAlertNode(t, nil)
-	const on, off = `{"on":true,"friends":3}`, `{"on":false,"friends":3}`
+	const on, off = `{"on":true,"friends":3,"reachable":2}`, `{"on":false,"friends":3}`
 	for i := range edge.SOSStarts.Burst {
 		n.answers(200, on, "POST", "/v1/me/sos", []string{"", "{}", `{"on":true}`}[i%3])
 	}

@@ -40,13 +40,8 @@ type arrivalsInput struct {
 
 const noArrivals = "recent arrivals are not available on this server"
 
-func (p *publicAPI) arrivals() ports.RecentArrivals {
-	arrivals, _ := p.ports.Places.(ports.RecentArrivals)
-	return arrivals
-}
-
 func (p *publicAPI) registerArrivals() {
-	op := p.userOperation("list-arrivals", http.MethodGet, "/v1/me/arrivals", "List my recent arrivals and departures, or those of a friend", p.arrivals() != nil, noArrivals)
+	op := p.userOperation("list-arrivals", http.MethodGet, "/v1/me/arrivals", "List my recent arrivals and departures, or those of a friend", p.ports.Places != nil, noArrivals)
 	op.Description = "Events are kept for presence.keep_arrivals. A friend's list has only those of which I could have been told, " +
 		"since the friend turned on share_arrivals and since the share last became exact. It is empty while either is not so. 404: the user is not my friend."
 	op.Middlewares[0] = p.asReader
@@ -66,7 +61,7 @@ func (p *publicAPI) listArrivals(ctx context.Context, in *arrivalsInput) (_ *str
 			return nil, p.fail(ports.ErrBadCursor)
 		}
 	}
-	page, more, err := p.arrivals().Arrivals(ctx, who.id, user, presence.Millis(before))
+	page, more, err := p.ports.Places.Arrivals(ctx, who.id, user, presence.Millis(before))
 	if _, err := p.noContent(err, "no such friend; GET /v1/me lists them"); err != nil {
 		return nil, err
 	}
@@ -84,8 +79,8 @@ func (p *publicAPI) listArrivals(ctx context.Context, in *arrivalsInput) (_ *str
 }
 
 func (p *publicAPI) shareArrivals(ctx context.Context, on bool) error {
-	if p.arrivals() == nil {
+	if p.ports.Places == nil {
 		return edge.Unavailable(noArrivals)
 	}
-	return p.failIf(p.arrivals().ShareArrivals(ctx, callerOf(ctx).id, on))
+	return p.failIf(p.ports.Places.ShareArrivals(ctx, callerOf(ctx).id, on))
 }

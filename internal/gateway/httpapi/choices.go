@@ -103,7 +103,6 @@ func (p *publicAPI) chargeChoice(who *caller, f *wire.Frame) error {
 // applyChoice carries out a frame for which edge.Protective is true.
 func (p *publicAPI) applyChoice(ctx context.Context, device presence.DeviceID, f *wire.Frame) (out ChosenBody, err error) {
 	user, op := callerOf(ctx).id, ports.FriendOp(f.Op)
-	rooms, hasRooms := p.ports.Rooms.(ports.Rooms)
 	switch {
 	case f.Type == wire.Share:
 		err = p.ports.Accounts.Share(ctx, user, f.User, f.Mode, f.Until, f.Then)
@@ -113,21 +112,19 @@ func (p *publicAPI) applyChoice(ctx context.Context, device presence.DeviceID, f
 		err = ports.ErrUnavailable
 	case f.Type == wire.SOS:
 		var friends, reachable int
-		if friends, reachable, err = ports.SetSOS(ctx, p.ports.SOS, user, device, true); reachable >= 0 {
-			out.Reachable = &reachable
-		}
-		out.Friends = &friends
-	case f.Type == wire.Room && !hasRooms:
+		friends, reachable, err = p.ports.SOS.PressSOS(ctx, user, device)
+		out.Friends, out.Reachable = &friends, &reachable
+	case f.Type == wire.Room && p.ports.Rooms == nil:
 		err = ports.ErrNoRooms
 	case f.Type == wire.Room:
-		_, err = rooms.Call(ctx, user, 0, &ports.RoomCall{RoomCall: f.Call, Op: f.Op})
+		_, err = p.ports.Rooms.Call(ctx, user, 0, &ports.RoomCall{RoomCall: f.Call, Op: f.Op})
 	case p.ports.Strangers == nil:
 		err = ports.ErrNoStrangers
 	case f.Type == wire.Friend:
-		err = ports.CallStranger(ctx, p.ports.Strangers, user, edge.StrangerCall(f))
+		err = p.ports.Strangers.CallStranger(ctx, user, edge.StrangerCall(f))
 	default:
 		var begin func()
-		if begin, err = ports.OptIn(ctx, p.ports.Strangers, user, presence.MeetingChange{EndMatches: f.EndMatches}, ""); err == nil {
+		if begin, err = p.ports.Strangers.OptIn(ctx, user, presence.MeetingChange{EndMatches: f.EndMatches}, ""); err == nil {
 			begin()
 		}
 	}

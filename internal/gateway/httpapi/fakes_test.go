@@ -65,10 +65,7 @@ func (n *fakeNode) name(id presence.UserID) presence.PublicID {
 	return ""
 }
 
-func (n *fakeNode) Attach(presence.UserID, presence.ConnID, presence.DeviceID, float32) {}
-func (n *fakeNode) Detach(presence.UserID, presence.ConnID)                             {}
-func (n *fakeNode) Rest(presence.UserID, presence.ConnID, presence.DeviceID)            {}
-func (n *fakeNode) SetRadius(presence.UserID, float32)                                  {}
+func (n *fakeNode) Rest(presence.UserID, presence.ConnID, presence.DeviceID) {}
 
 func (n *fakeNode) Report(b *presence.Batch) {
 	n.mu.Lock()
@@ -140,8 +137,6 @@ func (n *fakeNode) Share(context.Context, presence.UserID, presence.PublicID, pr
 	return nil
 }
 
-func (n *fakeNode) Attached(context.Context, presence.UserID, ports.Self) error { return nil }
-
 func (n *fakeNode) Cards(context.Context, []presence.PublicID) ([]presence.Person, error) {
 	return nil, nil
 }
@@ -160,10 +155,6 @@ func (n *fakeNode) Me(_ context.Context, user presence.UserID, cursor string) (p
 		return ports.Me{}, ports.ErrBadCursor
 	}
 	return n.me, n.failure
-}
-
-func (n *fakeNode) Requests(context.Context, presence.UserID) ([]presence.Notice, error) {
-	return nil, nil
 }
 
 func (n *fakeNode) Erase(ctx context.Context, user presence.UserID) error {
@@ -280,6 +271,12 @@ func (n *fakeNode) NotReady() string {
 	return n.why
 }
 
+func (n *fakeNode) NotReadyApartFromOutage() string { return n.NotReady() }
+func (n *fakeNode) Fault() string                   { return "" }
+
+func (n *fakeNode) AwaitFixes(context.Context, presence.UserID)       {}
+func (n *fakeNode) AwaitAllFixes(ctx context.Context) context.Context { return ctx }
+
 // bench is a public handler over a fakeNode, with a clock that stands still.
 type bench struct {
 	*fakeNode
@@ -312,7 +309,7 @@ func newBench(t testing.TB, change func(*HTTPConfig)) *bench {
 	})
 	log := slog.New(slog.NewTextHandler(b.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	sockets := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
-	ports := HTTPPorts{Live: b, Views: b, Accounts: b, Operator: b, Histories: b, Webhooks: b, Readiness: b, Hub: b.hub, Rooms: fakeRooms{b}}
+	ports := HTTPPorts{Live: b, Views: b, Accounts: b, Operator: b, Histories: b, Webhooks: b, Readiness: b, Hub: b.hub, Rooms: fakeRooms{bench: b}}
 	b.handler = NewPublicHandler(cfg, ports, b.auth, sockets, log, b.reg)
 	return b
 }

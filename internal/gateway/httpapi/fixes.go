@@ -128,7 +128,7 @@ func (p *publicAPI) record(ctx context.Context, b *presence.Batch) error {
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.Durable) // begun here: Report waits too while the node is busy
 	defer cancel()
 	if waiter.Wait(ctx) != nil {
-		if r, ok := p.ports.Readiness.(interface{ Fault() string }); ok && r.Fault() == ports.PrivilegeMissing {
+		if p.ports.Readiness.Fault() == ports.PrivilegeMissing {
 			return edge.PortProblem(privilege.ErrMissing)
 		}
 		return edge.Unavailable("could not confirm that the fixes were stored; retry the request")

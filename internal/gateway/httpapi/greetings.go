@@ -53,8 +53,8 @@ type strangerInput[T any] struct {
 func (in *strangerInput[T]) body() *T { return cmp.Or(in.Body, new(T)) }
 
 func (p *publicAPI) registerGreetings() {
-	port, served := p.ports.Strangers.(ports.Greetings)
-	operation := p.userOperations(served, edge.PortError(ports.ErrNoStrangers).Message)
+	port := p.ports.Strangers
+	operation := p.userOperations(port != nil, edge.PortError(ports.ErrNoStrangers).Message)
 	huma.Register(p.api, operation("greet-stranger", http.MethodPost, "/v1/strangers/{id}/greet", "Greet a stranger",
 		"Sends a friend request under the caller's alias. The answer does not say whether it was delivered. Limited to 20 people in 24 hours. "+
 			"Greeting back accepts a greeting, and delivers the text."),
@@ -112,5 +112,5 @@ func (p *publicAPI) callStranger(ctx context.Context, id string, op ports.Friend
 	}
 	ctx, cancel := p.outliveClient(edge.WithChoice(ctx, f, p.cfg.Now()))
 	defer cancel()
-	return nil, p.failIf(ports.CallStranger(ctx, p.ports.Strangers, who.id, edge.StrangerCall(f)))
+	return nil, p.failIf(p.ports.Strangers.CallStranger(ctx, who.id, edge.StrangerCall(f)))
 }

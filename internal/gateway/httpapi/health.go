@@ -29,11 +29,6 @@ type readyInput struct {
 	Outage string `query:"outage" enum:"ok" doc:"With ok, the node stays ready while the only reason is store_down and no other node reaches the database, or is auth_differs"`
 }
 
-// outageReadiness is an optional extension of ports.Readiness.
-type outageReadiness interface {
-	NotReadyApartFromOutage() string
-}
-
 type readyOutput struct {
 	Status int
 	Body   ReadyBody
@@ -68,8 +63,8 @@ func (p *publicAPI) registerHealth() {
 		},
 	}, func(_ context.Context, in *readyInput) (*readyOutput, error) {
 		notReady := p.ports.Readiness.NotReady
-		if r, ok := p.ports.Readiness.(outageReadiness); ok && in.Outage == "ok" {
-			notReady = r.NotReadyApartFromOutage
+		if in.Outage == "ok" {
+			notReady = p.ports.Readiness.NotReadyApartFromOutage
 		}
 		if why := notReady(); why != "" {
 			if why == ports.StoreFull {

@@ -45,8 +45,8 @@ func (p *publicAPI) recordApp(ctx context.Context, b *presence.Batch, said repor
 
 // recordGuessedRest records a fix that the app has not clearly said to be its present position.
 func (p *publicAPI) recordGuessedRest(ctx context.Context, b *presence.Batch) error {
-	if dates, ok := p.ports.Phones.(ports.HeartbeatDates); ok {
-		latest, err := dates.DateHeartbeat(ctx, callerOf(ctx).id, &b.Fixes[0])
+	if p.ports.Phones != nil {
+		latest, err := p.ports.Phones.DateHeartbeat(ctx, callerOf(ctx).id, &b.Fixes[0])
 		if err != nil {
 			return p.fail(err)
 		}
@@ -69,9 +69,7 @@ func (p *publicAPI) recordRest(ctx context.Context, b *presence.Batch) error {
 		case !errors.Is(err, ports.ErrNotFound):
 			return p.fail(err)
 		}
-	}
-	if dates, ok := p.ports.Phones.(ports.HeartbeatDates); ok {
-		if withheld, err := dates.LastFixMayBeWithheld(ctx, user); err != nil {
+		if withheld, err := p.ports.Phones.LastFixMayBeWithheld(ctx, user); err != nil {
 			return p.fail(err)
 		} else if withheld { // Rest would reveal it, and cannot be dated within the restriction
 			return nil

@@ -73,9 +73,7 @@ func (p *publicAPI) historiesPage(ctx context.Context, q ports.HistoryQuery, cur
 	if err != nil {
 		return page, errors.Join(ports.ErrUnavailable, err)
 	}
-	if h, ok := p.ports.Histories.(ports.AllFixesAwaiter); ok {
-		ctx = h.AwaitAllFixes(ctx)
-	}
+	ctx = p.ports.Histories.AwaitAllFixes(ctx)
 	began := p.cfg.Now()
 	for i, user := range users {
 		if q.Limit == 0 || i == historiesUsers || i > 0 && p.cfg.Now().Sub(began) > historiesTime {

@@ -9,7 +9,6 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
-	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -93,11 +92,8 @@ func (p *publicAPI) deleteSelected(ctx context.Context, user presence.PublicID, 
 
 // deleteHistory deletes the fixes of all devices if device is "".
 func (p *publicAPI) deleteHistory(ctx context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis) error {
-	err := ports.ErrUnavailable
-	if all, ok := p.ports.Histories.(ports.HistoryDeleter); ok && device == "" {
-		err = all.DeleteHistory(ctx, user, from, to)
-	} else if one, ok := p.ports.Histories.(ports.DeviceHistoryDeleter); ok && device != "" {
-		err = one.DeleteDeviceHistory(ctx, user, device, from, to)
+	if device == "" {
+		return p.failIf(p.ports.Histories.DeleteHistory(ctx, user, from, to))
 	}
-	return p.failIf(err)
+	return p.failIf(p.ports.Histories.DeleteDeviceHistory(ctx, user, device, from, to))
 }

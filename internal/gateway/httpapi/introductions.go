@@ -26,21 +26,11 @@ type IntroductionsBody struct {
 	Introductions []PersonBody `json:"introductions" doc:"At most 100, newest first"`
 }
 
-func (p *publicAPI) introductions() ports.Introductions {
-	port, _ := p.ports.OwnInvites.(ports.Introductions)
-	return port
-}
-
-func (p *publicAPI) introducingInvites() ports.IntroducingInvites {
-	port, _ := p.ports.OwnInvites.(ports.IntroducingInvites)
-	return port
-}
-
 const noIntroductions = "introductions are not available on this server"
 
 func (p *publicAPI) registerIntroductions() {
 	const path = "/v1/me/introductions"
-	call := p.userOperations(p.introductions() != nil, noIntroductions)
+	call := p.userOperations(p.ports.OwnInvites != nil, noIntroductions)
 	huma.Register(p.api, call("introduce", http.MethodPost, path, "Introduce two of my friends; needs auth.member_invites",
 		"For 30 days, a sees b's name and id, and is offered a friend request to b. The response is the same whatever stands between the two, "+
 			"including a block. A user keeps the 20 newest introductions from each friend."), p.introduce)
@@ -64,7 +54,7 @@ func (p *publicAPI) introduce(ctx context.Context, in *struct{ Body IntroduceBod
 	if err := p.chargeFriend(ctx); err != nil {
 		return nil, err
 	}
-	switch err := p.introductions().Introduce(ctx, callerOf(ctx).id, a, b); {
+	switch err := p.ports.OwnInvites.Introduce(ctx, callerOf(ctx).id, a, b); {
 	case errors.Is(err, ports.ErrForbidden) && !errors.Is(err, ports.ErrBackendFriends):
 		return nil, edge.NewProblem(http.StatusForbidden, wire.Forbidden, "users cannot introduce friends on this server; ask its operator to set auth.member_invites")
 	case err != nil:
@@ -74,7 +64,7 @@ func (p *publicAPI) introduce(ctx context.Context, in *struct{ Body IntroduceBod
 }
 
 func (p *publicAPI) listIntroductions(ctx context.Context, _ *struct{}) (*struct{ Body IntroductionsBody }, error) {
-	all, err := p.introductions().Introductions(ctx, callerOf(ctx).id)
+	all, err := p.ports.OwnInvites.Introductions(ctx, callerOf(ctx).id)
 	if err != nil {
 		return nil, p.fail(err)
 	}
@@ -86,7 +76,7 @@ func (p *publicAPI) dismissIntroduction(ctx context.Context, in *UserPath) (*str
 	if err != nil {
 		return nil, err
 	}
-	return nil, p.failIf(p.introductions().Dismiss(ctx, callerOf(ctx).id, other))
+	return nil, p.failIf(p.ports.OwnInvites.Dismiss(ctx, callerOf(ctx).id, other))
 }
 
 // parseIntroduced checks the member introduce of a request.
@@ -103,10 +93,10 @@ func parseIntroduced(names []string) (users []presence.PublicID, err error) {
 // introducedBy returns the people that an invite introduces. Preview must have accepted the invite,
 // because only it bounds the lookups that anyone can cause.
 func (p *publicAPI) introducedBy(ctx context.Context, invite string) ([]presence.Person, error) {
-	if p.introducingInvites() == nil {
+	if p.ports.OwnInvites == nil {
 		return nil, nil
 	}
-	return p.introducingInvites().IntroducedBy(ctx, invite)
+	return p.ports.OwnInvites.IntroducedBy(ctx, invite)
 }
 
 // answerIntroductions sends the requests of a user who has redeemed an invite. If ticked is nil, they go to all.
@@ -120,6 +110,6 @@ func (p *publicAPI) answerIntroductions(ctx context.Context, user presence.UserI
 		}
 	}
 	if len(introduced) > 0 {
-		p.introducingInvites().Answer(ctx, user, ask, dismiss)
+		p.ports.OwnInvites.Answer(ctx, user, ask, dismiss)
 	}
 }

@@ -131,8 +131,8 @@ func (p *publicAPI) me(ctx context.Context, in *meInput) (*struct{ Body MeBody }
 	if body.Devices, err = p.withDrops(ctx, who.id, body.Devices); err != nil {
 		return nil, p.fail(err)
 	}
-	if p.arrivals() != nil {
-		if body.ShareArrivals, body.ArrivalsChosen, err = p.arrivals().SharesArrivals(ctx, who.id); err != nil {
+	if p.ports.Places != nil {
+		if body.ShareArrivals, body.ArrivalsChosen, err = p.ports.Places.SharesArrivals(ctx, who.id); err != nil {
 			return nil, p.fail(err)
 		}
 	}

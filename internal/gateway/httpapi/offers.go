@@ -28,13 +28,8 @@ type offerPath struct {
 
 const noOffer = "no such offer; GET /v1/me/places lists them"
 
-func (p *publicAPI) offers() ports.PlaceOffers {
-	offers, _ := p.ports.Places.(ports.PlaceOffers)
-	return offers
-}
-
 func (p *publicAPI) registerOffers() {
-	call := p.userOperations(p.offers() != nil, "places cannot be offered on this server")
+	call := p.userOperations(p.ports.Places != nil, "places are not available on this server")
 	const toFriend = "/v1/me/places/{id}/offers/{user}"
 	huma.Register(p.api, call("offer-place", http.MethodPut, toFriend, "Offer one of my places to a friend",
 		"The friend learns its name and circle. The response is the same whatever the friend does with it. "+
@@ -58,7 +53,7 @@ func (p *publicAPI) setOffer(on bool) func(context.Context, *offerPath) (*struct
 		if err != nil {
 			return nil, err
 		}
-		return p.noContent(p.offers().SetOffer(ctx, callerOf(ctx).id, id, friend, on), "no such place or friend; GET /v1/me/places and GET /v1/me list them")
+		return p.noContent(p.ports.Places.SetOffer(ctx, callerOf(ctx).id, id, friend, on), "no such place or friend; GET /v1/me/places and GET /v1/me list them")
 	}
 }
 
@@ -67,7 +62,7 @@ func (p *publicAPI) acceptOffer(ctx context.Context, in *PlacePath) (*struct{ Bo
 	if err != nil {
 		return nil, err
 	}
-	place, err := p.offers().AcceptOffer(ctx, callerOf(ctx).id, id)
+	place, err := p.ports.Places.AcceptOffer(ctx, callerOf(ctx).id, id)
 	if errors.Is(err, ports.ErrTooMany) {
 		return nil, tooManyPlaces()
 	}
@@ -82,13 +77,13 @@ func (p *publicAPI) declineOffer(ctx context.Context, in *PlacePath) (*struct{},
 	if err != nil {
 		return nil, err
 	}
-	return p.noContent(p.offers().DeclineOffer(ctx, callerOf(ctx).id, id), noOffer)
+	return p.noContent(p.ports.Places.DeclineOffer(ctx, callerOf(ctx).id, id), noOffer)
 }
 
 func (p *publicAPI) listOffers(ctx context.Context) (list []OfferBody, err error) {
 	var all []presence.PlaceOffer
-	if p.offers() != nil {
-		all, err = p.offers().Offers(ctx, callerOf(ctx).id)
+	if p.ports.Places != nil {
+		all, err = p.ports.Places.Offers(ctx, callerOf(ctx).id)
 	}
 	list = make([]OfferBody, len(all))
 	for i, o := range all {

@@ -108,10 +108,8 @@ func (p *publicAPI) addOwnInvite(ctx context.Context, in *ownInviteInput) (*stru
 		return nil, edge.BadField("name", "name is empty; enter the name of the person to invite")
 	case len(introduced) == 0:
 		invite, err = p.ports.OwnInvites.InviteMember(ctx, in.key, c.public, *card.Name)
-	case p.introducingInvites() == nil:
-		return nil, edge.Unavailable(noIntroductions)
 	default:
-		invite, err = p.introducingInvites().InviteIntroducing(ctx, in.key, c.public, *card.Name, introduced)
+		invite, err = p.ports.OwnInvites.InviteIntroducing(ctx, in.key, c.public, *card.Name, introduced)
 	}
 	if err != nil {
 		return nil, p.failOwnInvite(err)

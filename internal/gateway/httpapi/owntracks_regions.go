@@ -15,7 +15,6 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/appregion"
-	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -183,8 +182,8 @@ func crossedSlot(message map[string]jsontext.Value) int {
 // namePlace adds to a transition the place that its region stands for, unless the place has changed
 // since it was sent. After a failure, the region counts as one of the user's own.
 func (p *publicAPI) namePlace(ctx context.Context, r *trackerReport) {
-	port, ok := p.ports.Places.(ports.TrackerRegions)
-	if !ok || r.slot < 0 || r.Region == presence.NoRegion {
+	port := p.ports.Places
+	if port == nil || r.slot < 0 || r.Region == presence.NoRegion {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, regionLookup)
@@ -203,8 +202,8 @@ func (p *publicAPI) namePlace(ctx context.Context, r *trackerReport) {
 // regionCommand returns the message that brings an app's regions up to date, or nil. A failure
 // leaves the changes for its next report.
 func (p *publicAPI) regionCommand(ctx context.Context, r *trackerReport, report []byte, android bool) any {
-	port, ok := p.ports.Places.(ports.TrackerRegions)
-	if !ok {
+	port := p.ports.Places
+	if port == nil {
 		return nil
 	}
 	c, now, sum := callerOf(ctx), p.millis(), crc32.ChecksumIEEE(report)

@@ -7,7 +7,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
-	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -44,11 +43,10 @@ func (p *publicAPI) placeOwner(ctx context.Context, in UserPath) (presence.UserI
 	if err != nil {
 		return 0, err
 	}
-	port, ok := p.ports.Places.(ports.BackendPlaces)
-	if !ok {
+	if p.ports.Places == nil {
 		return 0, edge.Unavailable("places are not available on this server")
 	}
-	user, err := port.Owner(ctx, public)
+	user, err := p.ports.Places.Owner(ctx, public)
 	_, err = p.noContent(err, "no such user; create one with PUT /v1/users/{user}")
 	return user, err
 }

@@ -35,8 +35,8 @@ func (p *publicAPI) forward(w http.ResponseWriter, r *http.Request, c *caller, k
 		return false
 	}
 	if kind == readCall && edge.IsForwarded(r) {
-		if h, ok := p.ports.Histories.(ports.FixAwaiter); ok && r.URL.Path == "/v1/history" {
-			h.AwaitFixes(r.Context(), c.id)
+		if r.URL.Path == "/v1/history" {
+			p.ports.Histories.AwaitFixes(r.Context(), c.id)
 		}
 		w.WriteHeader(http.StatusNoContent) // admit has counted it
 		return true

@@ -19,11 +19,6 @@ type PushKeyBody struct {
 	Subscriptions []notify.ListedSubscription `json:"subscriptions" nullable:"false" doc:"Oldest first"`
 }
 
-// subscriptionLister is an optional extension of ports.Ntfy. It lists browsers as well as topics.
-type subscriptionLister interface {
-	Subscriptions(ctx context.Context, user presence.UserID) ([]notify.ListedSubscription, error)
-}
-
 // SubscriptionBody is the result of PushSubscription.toJSON in a browser, or an ntfy topic.
 type SubscriptionBody struct {
 	Endpoint string                `json:"endpoint,omitempty" doc:"The URL at the browser's push service; required without ntfy"`
@@ -51,7 +46,7 @@ const noPush = "push notifications are not configured; the operator can set push
 
 func (p *publicAPI) registerPush() {
 	call := func(id, method, path, summary string) huma.Operation {
-		return p.userOperation(id, method, path, summary, p.ports.Push != nil || p.ports.Ntfy != nil, noPush)
+		return p.userOperation(id, method, path, summary, p.ports.Notifications != nil, noPush)
 	}
 	op := call("push-key", http.MethodGet, "/v1/me/push", "Read the server's Web Push key and my subscriptions")
 	op.Description = "It never returns a topic, an endpoint or a token."
@@ -62,26 +57,21 @@ func (p *publicAPI) registerPush() {
 		"Subscribing a browser answers 503 unless push.private_key is set."
 	huma.Register(p.api, op, p.subscribe)
 	huma.Register(p.api, call("unsubscribe", http.MethodDelete, "/v1/me/push/{id}", "Delete a push subscription"), p.unsubscribe)
-	tests, ok := p.ports.Push.(ports.PushTests)
-	if p.ports.PushTests != nil {
-		tests, ok = p.ports.PushTests, true
-	}
-	op = p.userOperation("test-push", http.MethodPost, "/v1/me/push/test", "Send a test notification to my browsers and topics", ok, noPush)
+	op = call("test-push", http.MethodPost, "/v1/me/push/test", "Send a test notification to my browsers and topics")
 	op.Description = "Webhooks that list notification get it too."
 	huma.Register(p.api, op, func(ctx context.Context, _ *struct{}) (*struct{}, error) {
-		return p.noContent(tests.SendTest(ctx, callerOf(ctx).id), "no such user")
+		return p.noContent(p.ports.Notifications.SendTest(ctx, callerOf(ctx).id), "no such user")
 	})
 }
 
-func (p *publicAPI) pushKey(ctx context.Context, _ *struct{}) (_ *struct{ Body PushKeyBody }, err error) {
-	body := PushKeyBody{Subscriptions: []notify.ListedSubscription{}}
+func (p *publicAPI) pushKey(ctx context.Context, _ *struct{}) (*struct{ Body PushKeyBody }, error) {
+	all, err := p.ports.Notifications.Subscriptions(ctx, callerOf(ctx).id)
+	if err != nil {
+		return nil, p.fail(err)
+	}
+	body := PushKeyBody{Subscriptions: all}
 	if p.ports.Push != nil {
 		body.Key = p.ports.Push.PublicKey()
-	}
-	if lister, ok := p.ports.Ntfy.(subscriptionLister); ok {
-		if body.Subscriptions, err = lister.Subscriptions(ctx, callerOf(ctx).id); err != nil {
-			return nil, p.fail(err)
-		}
 	}
 	return &struct{ Body PushKeyBody }{body}, nil
 }
@@ -115,9 +105,9 @@ func (p *publicAPI) addSubscription(ctx context.Context, b *SubscriptionBody) (i
 	switch {
 	case b.Ntfy != nil && b.Endpoint != "":
 		return "", edge.BadField("ntfy", "send either ntfy or endpoint")
-	case b.Ntfy != nil && p.ports.Ntfy != nil:
-		return p.ports.Ntfy.SubscribeTopic(ctx, who.id, device, *b.Ntfy, b.Token)
-	case b.Ntfy != nil || p.ports.Push == nil:
+	case b.Ntfy != nil:
+		return p.ports.Notifications.SubscribeTopic(ctx, who.id, device, *b.Ntfy, b.Token)
+	case p.ports.Push == nil:
 		return "", edge.Unavailable(noPush)
 	case b.Endpoint == "":
 		return "", edge.BadField("endpoint", "send endpoint and keys, or ntfy")
@@ -128,8 +118,5 @@ func (p *publicAPI) addSubscription(ctx context.Context, b *SubscriptionBody) (i
 }
 
 func (p *publicAPI) unsubscribe(ctx context.Context, in *subscriptionPath) (*struct{}, error) {
-	if p.ports.Push == nil {
-		return p.noContent(p.ports.Ntfy.Unsubscribe(ctx, callerOf(ctx).id, in.ID), "no such subscription")
-	}
-	return p.noContent(p.ports.Push.Unsubscribe(ctx, callerOf(ctx).id, in.ID), "no such subscription")
+	return p.noContent(p.ports.Notifications.Unsubscribe(ctx, callerOf(ctx).id, in.ID), "no such subscription")
 }

@@ -8,7 +8,10 @@ import (
 )
 
 // fakeRooms has one room, of which only what the HTTP API does is tested here.
-type fakeRooms struct{ *bench }
+type fakeRooms struct {
+	*bench
+	ports.Rooms
+}
 
 func (f fakeRooms) PutRoom(_ context.Context, _ presence.UserID, id presence.RoomID, p ports.RoomPut) (ports.RoomInfo, bool, error) {
 	return ports.RoomInfo{Room: presence.Room{ID: id, Name: *p.Name}}, true, f.failure

@@ -65,15 +65,15 @@ func (c HTTPConfig) withDefaults() HTTPConfig {
 
 // HTTPPorts is what the HTTP API needs of the rest.
 type HTTPPorts struct {
-	Live      ports.Live
+	Live      ports.Reporter
 	Views     ports.Views
 	Accounts  ports.Accounts
 	Operator  ports.Operator
 	Histories ports.Histories
 	Webhooks  ports.Webhooks
-	Readiness ports.Readiness
-	Strangers ports.Strangers
-	Far       ports.Far
+	Readiness ports.DetailedReadiness
+	Strangers ports.Strangers  // nil = they are disabled
+	Far       ports.Far        // likewise
 	Router    ports.Router     // nil = this is the only node
 	Rooms     ports.RoomKeeper // nil = there are none here
 	Hub       *socket.Hub      // confirms what was reported, and knows what users have used up
@@ -93,10 +93,9 @@ type HTTPPorts struct {
 	Places         ports.Places         // likewise
 	SOS            ports.SOS            // likewise
 	Choices        ports.AlertChoices   // likewise
-	Push           ports.Push           // likewise
-	Ntfy           ports.Ntfy           // likewise
-	PushTests      ports.PushTests      // nil = that of Push
+	Notifications  ports.Notifications  // likewise
 	FriendLists    ports.FriendLists    // likewise
+	Push           ports.Push           // nil = browsers cannot subscribe
 
 	Conversations ports.Conversations // nil = its calls are unavailable
 	Reports       ports.Reports       // likewise

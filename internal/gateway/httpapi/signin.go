@@ -119,7 +119,7 @@ func (p *publicAPI) previewInvite(ctx context.Context, in *struct{ Body RedeemBo
 	}
 	introduced, err := p.introducedBy(ctx, in.Body.Invite)
 	var inviter string
-	if port := p.introducingInvites(); port != nil && err == nil {
+	if port := p.ports.OwnInvites; port != nil && err == nil {
 		inviter, err = port.InviterName(ctx, in.Body.Invite)
 	}
 	if err != nil {

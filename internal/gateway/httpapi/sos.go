@@ -69,14 +69,13 @@ func (p *publicAPI) registerSOS() {
 		"they are notified again, at most once a minute. " +
 		"Starting is limited to once every 6 seconds, with a burst of 10; that limit does not apply to ending."
 	huma.Register(p.api, op, p.setSOS)
-	calls, ok := p.ports.SOS.(ports.SOSCalls)
-	op = p.userOperation("sos-seen", http.MethodPut, sosPath+"/seen/{user}", "Tell a friend that I have seen their SOS", ok, noSOS)
+	op = p.userOperation("sos-seen", http.MethodPut, sosPath+"/seen/{user}", "Tell a friend that I have seen their SOS", p.ports.SOS != nil, noSOS)
 	huma.Register(p.api, op, func(ctx context.Context, in *UserPath) (*struct{}, error) {
 		sender, err := parseUser("user", in.User)
 		if err != nil {
 			return nil, err
 		}
-		return p.noContent(calls.MarkSOSSeen(ctx, callerOf(ctx).id, sender), "this user has no SOS that you receive")
+		return p.noContent(p.ports.SOS.MarkSOSSeen(ctx, callerOf(ctx).id, sender), "this user has no SOS that you receive")
 	})
 }
 
@@ -143,7 +142,7 @@ func (p *publicAPI) startAppSOS(ctx context.Context, report *apps.Report) error 
 	if report.AlarmAt != 0 { // the store ignores a repeated key, even after the SOS has ended
 		ctx = fence.WithChoice(ctx, fence.Choice{Key: fmt.Sprintf("alarm %s %d", who.key.Device, report.AlarmAt)})
 	}
-	if _, _, err := ports.SetSOS(ctx, p.ports.SOS, who.id, who.key.Device, true, report.Fixes...); err != nil {
+	if _, _, err := p.ports.SOS.PressSOS(ctx, who.id, who.key.Device, report.Fixes...); err != nil {
 		_ = p.fail(err) // logs an unexpected error
 		return edge.Unavailable("the SOS could not be started; retry the request")
 	}

@@ -96,7 +96,7 @@ func (p *publicAPI) strangers(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, p.fail(err)
 	}
-	if pages, ok := l.Pages.(interface{ Digest(n int) string }); checked && (!ok || pages.Digest(page) != digest) {
+	if checked && (l.Pages == nil || l.Pages.Digest(page) != digest) {
 		return nil, edge.BadField("cursor", "the list has changed since the previous page; start again without a cursor")
 	}
 	return &rawOutput{ContentType: "application/json", Body: wire.AppendLookoutPage(nil, l, page)}, nil
@@ -138,8 +138,11 @@ func (p *publicAPI) optOut(ctx context.Context, in *optOutInput) (*struct{}, err
 }
 
 func (p *publicAPI) changeMeeting(ctx context.Context, c presence.MeetingChange) error {
+	if p.ports.Strangers == nil {
+		return p.fail(ports.ErrNoStrangers)
+	}
 	who := callerOf(ctx)
-	begin, err := ports.OptIn(ctx, p.ports.Strangers, who.id, c, who.claims.Pools)
+	begin, err := p.ports.Strangers.OptIn(ctx, who.id, c, who.claims.Pools)
 	if err != nil {
 		return p.fail(err)
 	}

@@ -16,7 +16,7 @@ import (
 
 func TestWebSocketsPassThroughThePublicPort(t *testing.T) {
 	b := newBench(t, nil)
-	sockets := socket.NewSockets(newTestHub(t, edgetest.NewRegistry(), func(*socket.SocketConfig) {}), socket.SocketPorts{Live: b, Accounts: b, Readiness: b}, b.auth)
+	sockets := socket.NewSockets(newTestHub(t, edgetest.NewRegistry(), func(*socket.SocketConfig) {}), socket.SocketPorts{Readiness: b}, b.auth)
 	addr := serveBench(t, NewPublicHandler(HTTPConfig{}, HTTPPorts{Readiness: b}, b.auth, sockets, edgetest.Discard(), edgetest.NewRegistry()))
 	ctx, cancel := context.WithTimeout(context.Background(), edgetest.Patience)
 	defer cancel()

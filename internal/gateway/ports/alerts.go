@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Every call in this file can return ErrUnavailable.
 
-// Places keeps users' geofences, and says which friends are at theirs.
+// Places keeps users' geofences, their offers to friends (see store.PlaceOffers) and recent arrivals.
+// It also says which friends are at their places.
 type Places interface {
 	// PutPlace creates or replaces a valid geofence. ErrTooMany.
 	PutPlace(ctx context.Context, user presence.UserID, place presence.Geofence) (stored presence.OwnPlace, created bool, err error)
@@ -21,10 +23,9 @@ type Places interface {
 	Visits(ctx context.Context, user presence.UserID) ([]presence.PlaceVisit, error)
 	// TakeTransitions returns friends' recent arrivals and departures that this device has not had, oldest first.
 	TakeTransitions(ctx context.Context, user presence.UserID, device presence.DeviceID) ([]presence.PlaceTransition, error)
-}
+	// Owner returns the id that the other methods take, for calls with an API key. ErrNotFound.
+	Owner(ctx context.Context, user presence.PublicID) (presence.UserID, error)
 
-// PlaceOffers is an optional extension of Places. See store.PlaceOffers.
-type PlaceOffers interface {
 	// SetOffer returns ErrNotFound if there is no such place or friend.
 	SetOffer(ctx context.Context, user presence.UserID, place presence.PlaceID, to presence.PublicID, on bool) error
 	Offers(ctx context.Context, user presence.UserID) ([]presence.PlaceOffer, error)
@@ -32,40 +33,38 @@ type PlaceOffers interface {
 	AcceptOffer(ctx context.Context, user presence.UserID, id presence.PlaceID) (presence.OwnPlace, error)
 	// DeclineOffer returns ErrNotFound if there is no such offer.
 	DeclineOffer(ctx context.Context, user presence.UserID, id presence.PlaceID) error
+
+	// Arrivals returns a page of the user's events before a time that the viewer may see, newest
+	// first. It returns ErrNotFound unless the user is the viewer or a friend.
+	Arrivals(ctx context.Context, viewer presence.UserID, user presence.PublicID, before presence.Millis) (page []presence.Alert, more bool, err error)
+	// ShareArrivals sets whether friends see the user's events from now on.
+	ShareArrivals(ctx context.Context, user presence.UserID, on bool) error
+	// SharesArrivals returns that setting, and whether the user has set it. on is nil if no events are kept.
+	SharesArrivals(ctx context.Context, user presence.UserID) (on *bool, chosen bool, err error)
+
+	TrackerRegions
 }
 
 // SOS starts and ends calls for help. Connections hear of them by Hub.Notify.
 type SOS interface {
-	// SetSOS starts, repeats or ends an SOS. friends is the number of recipients.
-	// The last of the fixes that came with the call is used if the user has no position.
-	SetSOS(ctx context.Context, user presence.UserID, on bool, fixes ...presence.Fix) (friends int, err error)
+	// PressSOS starts or repeats an SOS from a device, which the SOS then follows; "" = not known.
+	// The last of the fixes that came with the call is used if the user has no position. friends is
+	// the number of recipients, and reachable that of those who are connected or have notifications.
+	PressSOS(ctx context.Context, user presence.UserID, device presence.DeviceID, fixes ...presence.Fix) (friends, reachable int, err error)
+	EndSOS(ctx context.Context, user presence.UserID) (friends int, err error)
+	// MarkSOSSeen tells a sender that the viewer has seen the SOS. ErrNotFound.
+	MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID) error
 	// ActiveSOS returns those that are on: the user's own, and those of friends who share with the user.
 	ActiveSOS(ctx context.Context, user presence.UserID) ([]presence.Alert, error)
 }
 
-// SOSCalls is an optional extension of SOS.
-type SOSCalls interface {
-	// PressSOS is SetSOS from a device, which the SOS then follows; "" = not known. reachable is the
-	// number of recipients who are connected or have notifications.
-	PressSOS(ctx context.Context, user presence.UserID, device presence.DeviceID, fixes ...presence.Fix) (friends, reachable int, err error)
-	// MarkSOSSeen tells a sender that the viewer has seen the SOS. ErrNotFound.
-	MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID) error
-}
-
-// SetSOS starts or ends an SOS from a device. reachable is negative if it is not known.
-func SetSOS(ctx context.Context, port SOS, user presence.UserID, device presence.DeviceID, on bool, fixes ...presence.Fix) (friends, reachable int, err error) {
-	if calls, ok := port.(SOSCalls); ok && on {
-		return calls.PressSOS(ctx, user, device, fixes...)
+// SetSOS starts or ends an SOS from a device. reachable is negative when it ends.
+func SetSOS(ctx context.Context, port SOS, user presence.UserID, device presence.DeviceID, on bool) (friends, reachable int, err error) {
+	if on {
+		return port.PressSOS(ctx, user, device)
 	}
-	friends, err = port.SetSOS(ctx, user, on, fixes...)
+	friends, err = port.EndSOS(ctx, user)
 	return friends, -1, err
-}
-
-// AlertDefaults is an optional extension of AlertChoices. See store.AlertDefaults.
-type AlertDefaults interface {
-	ChooseForAll(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error
-	// DefaultChoice returns ErrNotFound if the user has made none.
-	DefaultChoice(ctx context.Context, user presence.UserID) (presence.AlertChoice, error)
 }
 
 // AlertChoices keeps which push notifications users want.
@@ -74,6 +73,10 @@ type AlertChoices interface {
 	Choose(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error
 	// Choices returns those with at least one alert, ordered by friend.
 	Choices(ctx context.Context, user presence.UserID) ([]presence.AlertChoice, error)
+	// ChooseForAll replaces the choices for all friends. See store.AlertDefaults.
+	ChooseForAll(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error
+	// DefaultChoice returns ErrNotFound if the user has made none.
+	DefaultChoice(ctx context.Context, user presence.UserID) (presence.AlertChoice, error)
 }
 
 // Refusals of Push.Subscribe. The text of an error that wraps one can be shown to the caller.
@@ -82,45 +85,36 @@ var (
 	ErrPushKeys     = errors.New("the subscription's keys are not valid")
 )
 
-// Push keeps browsers' Web Push subscriptions. It is nil unless push is configured.
+// Push subscribes browsers to Web Push. It is nil unless push is configured.
 type Push interface {
 	// PublicKey is the applicationServerKey, in base64url.
 	PublicKey() string
 	// Subscribe is idempotent by endpoint, and takes the endpoint from any other user. Beyond
 	// presence.MaxPushSubscriptions it replaces the oldest. ErrPushEndpoint, ErrPushKeys.
 	Subscribe(ctx context.Context, user presence.UserID, s presence.PushSubscription) (id string, err error)
-	// Unsubscribe returns ErrNotFound if the user has no such subscription.
-	Unsubscribe(ctx context.Context, user presence.UserID, id string) error
 }
 
-// Refusals of Ntfy.SubscribeTopic, which can be shown like those of Push.Subscribe.
+// Refusals of Notifications.SubscribeTopic, which can be shown like those of Push.Subscribe.
 var (
 	ErrNtfyTopic = errors.New("the topic's address is not accepted")
 	ErrNtfyToken = errors.New("the access token is not valid")
 )
 
-// Ntfy keeps subscriptions of ntfy topics, which share their ids and limit with those of Push.
-type Ntfy interface {
+// Notifications keeps users' subscriptions, and needs no key for Web Push. Subscriptions of ntfy
+// topics share their ids and limit with those of Push.
+type Notifications interface {
 	// SubscribeTopic is idempotent by user and topic. device is that of a browser key, or "".
 	// ErrNtfyTopic, ErrNtfyToken.
 	SubscribeTopic(ctx context.Context, user presence.UserID, device presence.DeviceID, topic, token string) (id string, err error)
 	// Unsubscribe returns ErrNotFound if the user has no such subscription.
 	Unsubscribe(ctx context.Context, user presence.UserID, id string) error
-}
-
-// PushTests is an optional extension of Push.
-type PushTests interface {
-	// SendTest sends a notification to all of the user's browsers.
+	// Subscriptions lists the user's browsers and topics.
+	Subscriptions(ctx context.Context, user presence.UserID) ([]notify.ListedSubscription, error)
+	// SendTest sends a notification to all of the user's browsers and topics.
 	SendTest(ctx context.Context, user presence.UserID) error
 }
 
-// BackendPlaces is an optional extension of Places, for calls with an API key.
-type BackendPlaces interface {
-	// Owner returns the id that the methods of Places take. ErrNotFound.
-	Owner(ctx context.Context, user presence.PublicID) (presence.UserID, error)
-}
-
-// TrackerRegions is an optional extension of Places, which remembers the places that a tracking app has.
+// TrackerRegions remembers the places that a tracking app has.
 type TrackerRegions interface {
 	// TrackerRegions returns a user's places, and what SetTrackerRegions has stored for a device.
 	TrackerRegions(ctx context.Context, user presence.UserID, device presence.DeviceID) (places []presence.OwnPlace, state string, renewed presence.Millis, err error)

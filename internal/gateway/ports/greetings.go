@@ -1,14 +1,13 @@
 package ports
 
 import (
-	"context"
 	"errors"
 	"fmt"
 
 	"github.com/kith-nearby/kith/presence"
 )
 
-// Errors of Greetings.
+// Errors of greetings and blocks.
 var (
 	ErrNoSuchStranger = fmt.Errorf("%w: no such stranger", ErrNotFound)
 	ErrGreetingLimit  = errors.New("the daily limit of greetings is reached")
@@ -31,22 +30,4 @@ type StrangerBlock struct {
 	ID      string
 	Name    string
 	Created presence.Millis
-}
-
-// Greetings is an optional extension of Strangers.
-type Greetings interface {
-	// CallStranger carries out c. Errors: ErrNoSuchStranger, ErrGreetingLimit.
-	CallStranger(ctx context.Context, user presence.UserID, c StrangerCall) error
-	// StrangerBlocks returns the user's list, newest first.
-	StrangerBlocks(ctx context.Context, user presence.UserID) ([]StrangerBlock, error)
-	// LiftBlock removes an entry of the list. Errors: ErrNotFound, ErrLiftLimit.
-	LiftBlock(ctx context.Context, user presence.UserID, id string) error
-}
-
-// CallStranger carries out a greeting or a block, through Greetings if s has it.
-func CallStranger(ctx context.Context, s Strangers, user presence.UserID, c StrangerCall) error {
-	if g, ok := s.(Greetings); ok {
-		return g.CallStranger(ctx, user, c)
-	}
-	return s.Greet(ctx, user, c.Op, c.ID)
 }

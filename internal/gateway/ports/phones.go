@@ -18,11 +18,8 @@ type Phones interface {
 	AddDrop(ctx context.Context, user presence.UserID, drop presence.Drop)
 	// Drops returns the totals of a user's devices. ErrUnavailable.
 	Drops(ctx context.Context, user presence.UserID) ([]presence.Drop, error)
-}
-
-// HeartbeatDates is an optional extension of Phones, for heartbeats that may be late, or overtake queued points.
-type HeartbeatDates interface {
-	// DateHeartbeat returns the time to give a heartbeat that repeats fix. ErrUnavailable.
+	// DateHeartbeat returns the time to give a heartbeat that repeats fix. The heartbeat may be late,
+	// or overtake queued points. ErrUnavailable.
 	DateHeartbeat(ctx context.Context, user presence.UserID, fix *presence.Fix) (presence.Millis, error)
 	// LastFixMayBeWithheld reports whether a restriction has ended since the user's last fix over HTTP. ErrUnavailable.
 	LastFixMayBeWithheld(ctx context.Context, user presence.UserID) (bool, error)

@@ -24,20 +24,6 @@ var (
 // ErrHeld is returned with the error of a restriction that may not be stored, if the user's new positions are withheld instead.
 var ErrHeld = errors.New("new positions are withheld")
 
-// Live is the presence of users on this node. No call of it waits for an actor,
-// but each may wait while the node is over its high-water mark: that is how the
-// node reads its sockets more slowly.
-type Live interface {
-	// Attach adds a connection. The answer comes as Hub.Welcome.
-	Attach(user presence.UserID, conn presence.ConnID, device presence.DeviceID, radius float32)
-	Detach(user presence.UserID, conn presence.ConnID)
-	// Report hands over fixes. All go to history, and the newest may move the user.
-	// Hub.Durable or Hub.Lost is called once, perhaps before Report returns.
-	Report(b *presence.Batch)
-	Rest(user presence.UserID, conn presence.ConnID, device presence.DeviceID)
-	SetRadius(user presence.UserID, radius float32)
-}
-
 // Status is where a user stands.
 type Status struct {
 	User     presence.PublicID
@@ -74,9 +60,6 @@ type Accounts interface {
 	// settings, creating the user where the configuration says so; ErrNotFound,
 	// ErrUnavailable.
 	Login(ctx context.Context, user presence.PublicID) (presence.UserID, Self, error)
-	// Attached follows Login when the connection hears what changes. If the settings
-	// are not as told any more, the user's connections are told how they are.
-	Attached(ctx context.Context, user presence.UserID, told Self) error
 	// Cards returns how users are shown, of those who have a name or a colour, in any
 	// order.
 	Cards(ctx context.Context, users []presence.PublicID) ([]presence.Person, error)
@@ -85,11 +68,24 @@ type Accounts interface {
 	// Share sets the mode towards one friend, or towards everyone (friend ""). then
 	// follows until; nil = as is usual (presence.NewShare).
 	Share(ctx context.Context, user presence.UserID, friend presence.PublicID, mode presence.Mode, until presence.Millis, then *presence.Mode) error
-	// Requests returns the friend requests that wait for an answer of this user.
-	Requests(ctx context.Context, user presence.UserID) ([]presence.Notice, error)
 	// Me returns the user's own settings and people, with a page of the friends.
 	Me(ctx context.Context, user presence.UserID, cursor string) (Me, error)
 	Erase(ctx context.Context, user presence.UserID) error
+}
+
+// SocketAccounts is Accounts with the reads that bring a connection up to date.
+type SocketAccounts interface {
+	Accounts
+	// Arrive returns the user's settings, and whether there may be friend requests or an
+	// active SOS (asked), and rooms. It saves most connections the reads of those.
+	Arrive(ctx context.Context, user presence.UserID) (self Self, asked, inRooms bool, err error)
+	// Attached follows Login when the connection hears what changes. If the settings
+	// are not as told any more, the user's connections are told how they are.
+	Attached(ctx context.Context, user presence.UserID, told Self) error
+	// Requests returns the friend requests that wait for an answer of this user.
+	Requests(ctx context.Context, user presence.UserID) ([]presence.Notice, error)
+	// CardsFor is Cards with a cache of those that the viewer was shown.
+	CardsFor(ctx context.Context, viewer presence.UserID, users []presence.PublicID) ([]presence.Person, error)
 }
 
 // Self is a user's own settings.
@@ -164,10 +160,22 @@ type Webhooks interface {
 	Resync(ctx context.Context) error
 }
 
-// Histories reads what was recorded.
+// ErrFixesQueued is returned with ErrUnavailable by a deletion after which a node may still store earlier fixes.
+var ErrFixesQueued = errors.New("a node has not confirmed that it has stored its queued fixes")
+
+// Histories reads and deletes what was recorded.
 type Histories interface {
 	// History returns a page and the cursor of the next ("" = no more).
 	History(ctx context.Context, user presence.PublicID, q HistoryQuery) ([]HistoryRow, string, error)
+	// DeleteHistory durably deletes a user's fixes from from up to, but not including, to.
+	// ErrNotFound, ErrUnavailable.
+	DeleteHistory(ctx context.Context, user presence.PublicID, from, to presence.Millis) error
+	// DeleteDeviceHistory is DeleteHistory for the fixes of one device.
+	DeleteDeviceHistory(ctx context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis) error
+	// AwaitAllFixes waits for at most a second. Queries with the returned context do not wait again.
+	AwaitAllFixes(ctx context.Context) context.Context
+	// AwaitFixes returns once the user's delayed fixes on this node are in history, or after a second.
+	AwaitFixes(ctx context.Context, user presence.UserID)
 }
 
 // Readiness says why the node should get no new clients.
@@ -175,6 +183,15 @@ type Readiness interface {
 	// NotReady returns "", or "starting", "draining", Fenced, "store_down", StoreFull,
 	// PrivilegeMissing, "changes_delayed", "paused", "history_stalled", "clock_skewed" or "auth_differs".
 	NotReady() string
+}
+
+// DetailedReadiness is Readiness with the distinctions that the HTTP API makes.
+type DetailedReadiness interface {
+	Readiness
+	// NotReadyApartFromOutage is NotReady, but ignores a database that no node is known to reach.
+	NotReadyApartFromOutage() string
+	// Fault returns the worst fault that pings do not show, such as PrivilegeMissing, or "".
+	Fault() string
 }
 
 // StoreFull is why a node is not ready whose disk takes nothing more. Its users go on seeing
@@ -270,6 +287,12 @@ type Inspector interface {
 	Look(ctx context.Context, user presence.PublicID) (UserLook, error)
 }
 
+// Explainer is an Inspector that also says why one user sees another, or does not.
+type Explainer interface {
+	Inspector
+	Why(ctx context.Context, viewer, user presence.PublicID) (Explanation, error)
+}
+
 // Sample counts users by state.
 type Sample struct{ Of, Live, Idle, Stale int }
 
@@ -311,33 +334,20 @@ type FriendLook struct {
 
 // Strangers is how users meet who are no friends. It may be nil: the node does not serve it.
 type Strangers interface {
-	// Meet has the user meet strangers until a time (0 = no more), by a name (nil = as
-	// before), from the call of begin on. What the user is shown comes as Hub.Notify.
-	Meet(ctx context.Context, user presence.UserID, until presence.Millis, name *string) (begin func(), err error)
+	// OptIn changes the user's opt-in, from the call of begin on. What the user is shown comes as
+	// Hub.Notify. It returns presence.ErrPool unless pools admit the pool that results.
+	OptIn(ctx context.Context, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error)
 	// Around returns what the user is shown.
 	Around(ctx context.Context, user presence.UserID) (*presence.Lookout, error)
-	// Greet sends a stranger a friend request, or blocks them (OpRequest, OpBlock). It returns
-	// ErrNotFound if the id is not valid for the user. See also Greetings.
-	Greet(ctx context.Context, user presence.UserID, op FriendOp, stranger presence.StrangerID) error
-}
-
-// StrangerLists extends Strangers with pools, cards and lingering.
-type StrangerLists interface {
-	// OptIn is Meet with all fields. It returns presence.ErrPool unless pools admit the pool that results.
-	OptIn(ctx context.Context, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error)
 	// Side is the side of a privacy cell, in metres.
 	Side() int
-}
 
-// OptIn calls s.OptIn, or Meet if s has only that. s may be nil.
-func OptIn(ctx context.Context, s Strangers, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
-	if lists, ok := s.(StrangerLists); ok {
-		return lists.OptIn(ctx, user, c, pools)
-	}
-	if s == nil || c.Card != nil || c.Pool != nil || c.Linger != nil {
-		return nil, ErrNoStrangers
-	}
-	return s.Meet(ctx, user, c.Until, c.Name)
+	// CallStranger carries out c. Errors: ErrNoSuchStranger, ErrGreetingLimit.
+	CallStranger(ctx context.Context, user presence.UserID, c StrangerCall) error
+	// StrangerBlocks returns the user's list, newest first.
+	StrangerBlocks(ctx context.Context, user presence.UserID) ([]StrangerBlock, error)
+	// LiftBlock removes an entry of the list. Errors: ErrNotFound, ErrLiftLimit.
+	LiftBlock(ctx context.Context, user presence.UserID, id string) error
 }
 
 // ErrUpgrading refuses a feature that a node of an earlier release would mishandle.

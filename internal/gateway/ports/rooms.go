@@ -48,6 +48,9 @@ type Rooms interface {
 	// Attached follows a connection that is open: it is told of the rooms that its user
 	// is in.
 	Attached(ctx context.Context, user presence.UserID, conn presence.ConnID) error
+	// Resume is like Attached, and also enters the rooms from which the user is absent.
+	// If some are full, the error is a FullRooms.
+	Resume(ctx context.Context, user presence.UserID, conn presence.ConnID) error
 }
 
 // Guest is somebody who is in one room only.
@@ -104,4 +107,6 @@ type RoomKeeper interface {
 	InviteTo(ctx context.Context, by presence.UserID, id presence.RoomID, i RoomInvite) (RoomDone, error)
 	// Invitees returns a peer's invitees, which a kick removes too. Only for the owner and the operator.
 	Invitees(ctx context.Context, by presence.UserID, id presence.RoomID, who presence.PublicID) ([]presence.Stay, error)
+	// Call is Rooms.Call, for the protective choices of a client without a socket (conn 0).
+	Call(ctx context.Context, user presence.UserID, conn presence.ConnID, c *RoomCall) (RoomDone, error)
 }

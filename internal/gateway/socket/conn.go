@@ -115,7 +115,7 @@ type entrance struct {
 	token string          // of a guest, by which they come back
 	ready chan struct{}   // closed by the answer, or by the end of the connection
 
-	asksForFix bool // see HoldingLive
+	asksForFix bool // see ports.Live.AskForFix
 }
 
 // run reads until the connection ends or is parked. Its caller is the reading goroutine.
@@ -171,8 +171,8 @@ func (c *Conn) end(panicked any) {
 	}
 	if c.attached {
 		c.most.LetGo()
-		if live, ok := c.sockets.ports.Live.(CutOffLive); ok && cutOff {
-			live.CutOff(c.user, c.id)
+		if cutOff {
+			c.sockets.ports.Live.CutOff(c.user, c.id)
 		} else {
 			c.sockets.ports.Live.Detach(c.user, c.id)
 		}

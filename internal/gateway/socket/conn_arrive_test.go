@@ -11,7 +11,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-type suspendedMeanwhile struct{ ports.Accounts }
+type suspendedMeanwhile struct{ ports.SocketAccounts }
 
 func (suspendedMeanwhile) Arrive(context.Context, presence.UserID) (_ ports.Self, _, _ bool, _ error) {
 	return ports.Self{Access: presence.Access{Suspended: true, Lockouts: 1}}, false, false, nil

@@ -13,17 +13,11 @@ const (
 	commitMargin = 100 * time.Millisecond
 )
 
-// DelayingLive is an optional extension of Live, without which no batch has a CommitDelay.
-type DelayingLive interface {
-	// Hurry cancels the CommitDelay of all reported batches. It never blocks.
-	Hurry()
-}
-
 // commitDelay returns the CommitDelay for a single, current fix that is about to be reported.
 // The caller holds c.mu.
 func (c *Conn) commitDelay() uint16 {
 	first, busy := c.acks.reported == 0, c.acks.waiting() > 0
-	if first || busy || c.ownSOS || c.ackDelay <= commitMargin || c.sockets.delaying == nil {
+	if first || busy || c.ownSOS || c.ackDelay <= commitMargin {
 		return 0
 	}
 	c.delayed = true
@@ -34,7 +28,7 @@ func (c *Conn) commitDelay() uint16 {
 func (c *Conn) endDelay() {
 	if c.delayed {
 		c.delayed = false
-		c.sockets.delaying.Hurry()
+		c.sockets.ports.Live.Hurry()
 	}
 }
 

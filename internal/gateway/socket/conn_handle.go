@@ -185,7 +185,7 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 	if !c.enter(&entrance{id: f.ID, ready: ready}) {
 		return
 	}
-	done := hub.logins.await(hub.ctx, c.sockets.loading)
+	done := hub.logins.await(hub.ctx, c.sockets.ports.Live.Behind)
 	if done == nil {
 		c.reject(f, edge.PortError(ports.ErrUnavailable), presence.Overloaded)
 		return
@@ -239,23 +239,15 @@ func (c *Conn) rejectToken(f *wire.Frame, err error) {
 	c.reject(f, wire.NewError(code, "token", err.Error()), end)
 }
 
-// Arrivals is an optional extension of Accounts, which saves most connections two reads.
-type Arrivals interface {
-	// Arrive returns the user's settings, and whether there may be friend requests or an
-	// active SOS (asked), and rooms.
-	Arrive(ctx context.Context, user presence.UserID) (self ports.Self, asked, inRooms bool, err error)
-}
-
 // arrive reports whether catchUp and joinRooms may find something to do.
 func (c *Conn) arrive(claims edge.Claims, told ports.Self) (changed, inRooms bool) {
 	hub := c.sockets.hub
-	accounts, ok := c.sockets.ports.Accounts.(Arrivals)
-	if !ok || !c.alive() {
+	if !c.alive() {
 		return true, true
 	}
 	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
 	defer cancel()
-	self, asked, inRooms, err := accounts.Arrive(ctx, c.user)
+	self, asked, inRooms, err := c.sockets.ports.Accounts.Arrive(ctx, c.user)
 	if why := claims.Allowed(self.Access); why != nil { // the lockout may have fallen into a gap of the change log
 		c.lockOut(why)
 	}
@@ -391,7 +383,7 @@ func (c *Conn) takeRadius(f *wire.Frame) {
 		return
 	}
 	c.ok(f) // before the view that follows from it
-	c.setRadius(radius)
+	c.sockets.ports.Live.SetRadius(c.user, c.id, radius)
 }
 
 func (c *Conn) takeShare(f *wire.Frame) {

@@ -10,13 +10,6 @@ import (
 	"github.com/kith-nearby/kith/wire"
 )
 
-// PromptLive is an optional extension of Live, which saves starting a goroutine for each report.
-// Its methods never wait: where those of Live would, they do nothing and return false.
-type PromptLive interface {
-	TryReport(b *presence.Batch) bool
-	TryRest(user presence.UserID, conn presence.ConnID, device presence.DeviceID) bool
-}
-
 func (c *Conn) takeFix(f *wire.Frame) {
 	now := c.now()
 	fix, bad := wire.Checker{Now: edge.Millis(now), SeqRequired: true}.Fix(&f.Fix)
@@ -110,24 +103,10 @@ func (c *Conn) report(now time.Time, b *presence.Batch, f *wire.Frame) {
 	if counted {
 		c.sockets.hub.metrics.waitingAcks.Inc()
 	}
-	if live := c.sockets.prompt; live == nil || !c.onPoller() || !live.TryReport(b) {
+	if live := c.sockets.ports.Live; !c.onPoller() || !live.TryReport(b) {
 		c.mayBlock()
-		c.sockets.ports.Live.Report(b)
+		live.Report(b)
 	}
-}
-
-// RestingLive is an optional extension of Live, for a still that repeats the device's last fix.
-type RestingLive interface {
-	// RestAt shows the user at the fix of b, however old it is. It stores nothing.
-	RestAt(b *presence.Batch)
-}
-
-// HoldingLive is an optional extension of Live, which may not know the fix that a bare still refers to.
-type HoldingLive interface {
-	// AskForFix reports whether a new connection must send the device's last fix. It precedes Attach.
-	AskForFix(user presence.UserID, conn presence.ConnID, device presence.DeviceID) bool
-	// MustReconnect reports whether the bare stills of conn are useless, and it was not asked for the fix.
-	MustReconnect(user presence.UserID, conn presence.ConnID, device presence.DeviceID) bool
 }
 
 // sessionFor returns the session that `connected` names. Another number than before is how a client is
@@ -140,7 +119,9 @@ func (c *Conn) sessionFor(w *presence.Welcome) presence.Session {
 }
 
 func (c *Conn) takeStill(f *wire.Frame) {
-	if resting, ok := c.sockets.ports.Live.(RestingLive); ok && f.Fix.Has&(wire.FixLat|wire.FixLng) != 0 {
+	live, repeatsFix := c.sockets.ports.Live, f.Fix.Has&(wire.FixLat|wire.FixLng) != 0
+	switch {
+	case repeatsFix:
 		now := c.now()
 		fix, bad := wire.Checker{Now: edge.Millis(now)}.Fix(&f.Fix)
 		if bad != nil {
@@ -148,13 +129,13 @@ func (c *Conn) takeStill(f *wire.Frame) {
 			return
 		}
 		c.mayBlock()
-		resting.RestAt(&presence.Batch{User: c.user, Device: c.device, Fixes: []presence.Fix{fix}, Conn: c.id, Received: micros(now), Rests: edge.Millis(now)})
-	} else if holding, ok := c.sockets.ports.Live.(HoldingLive); ok && holding.MustReconnect(c.user, c.id, c.device) {
+		live.RestAt(&presence.Batch{User: c.user, Device: c.device, Fixes: []presence.Fix{fix}, Conn: c.id, Received: micros(now), Rests: edge.Millis(now)})
+	case live.MustReconnect(c.user, c.id, c.device):
 		c.close(presence.Overloaded, "The server needs the last fix; connect again.")
 		return
-	} else if live := c.sockets.prompt; live == nil || !c.onPoller() || !live.TryRest(c.user, c.id, c.device) {
+	case !c.onPoller() || !live.TryRest(c.user, c.id, c.device):
 		c.mayBlock()
-		c.sockets.ports.Live.Rest(c.user, c.id, c.device)
+		live.Rest(c.user, c.id, c.device)
 	}
 	if f.Fix.Has&wire.FixSeq == 0 {
 		return

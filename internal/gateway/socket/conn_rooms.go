@@ -102,19 +102,6 @@ func (c *Conn) connectGuest(f *wire.Frame, raw []byte, radius float32) {
 	c.joinRooms(false)
 }
 
-// LiveRooms is an optional extension of Live.
-type LiveRooms interface {
-	// WatchAbsent has conn, which is attached, sent `absent` events instead of states.
-	WatchAbsent(user presence.UserID, conn presence.ConnID)
-}
-
-// roomResumer is an optional extension of ports.Rooms.
-type roomResumer interface {
-	// Resume is like Attached, and also enters the rooms from which the user is absent.
-	// If some are full, the error is a ports.FullRooms.
-	Resume(ctx context.Context, user presence.UserID, conn presence.ConnID) error
-}
-
 // resumePauses are the waits before each further attempt to enter a user's rooms.
 var resumePauses = [...]time.Duration{time.Second, 3 * time.Second, 9 * time.Second}
 
@@ -126,12 +113,11 @@ func (c *Conn) joinRooms(all bool) {
 	if rooms == nil {
 		return
 	}
-	resumer, ok := rooms.(roomResumer)
-	if !ok || !all {
+	if !all {
 		c.enterRooms(rooms.Attached)
 		return
 	}
-	if c.enterRooms(resumer.Resume) {
+	if c.enterRooms(rooms.Resume) {
 		return
 	}
 	hub.work.Go(func() {
@@ -141,7 +127,7 @@ func (c *Conn) joinRooms(all bool) {
 				return
 			case <-time.After(pause):
 			}
-			if c.enterRooms(resumer.Resume) {
+			if c.enterRooms(rooms.Resume) {
 				return
 			}
 		}

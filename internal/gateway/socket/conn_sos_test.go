@@ -16,6 +16,7 @@ import (
 
 // stageSOS answers the nth ActiveSOS, counted from 0, with read.
 type stageSOS struct {
+	ports.SOS
 	mu      sync.Mutex
 	reads   int
 	read    func(n int) ([]presence.Alert, error)
@@ -23,7 +24,14 @@ type stageSOS struct {
 	failure error
 }
 
-func (f *stageSOS) SetSOS(_ context.Context, _ presence.UserID, on bool, _ ...presence.Fix) (int, error) {
+func (f *stageSOS) PressSOS(context.Context, presence.UserID, presence.DeviceID, ...presence.Fix) (friends, reachable int, err error) {
+	friends, err = f.set(true)
+	return friends, 2, err
+}
+
+func (f *stageSOS) EndSOS(context.Context, presence.UserID) (int, error) { return f.set(false) }
+
+func (f *stageSOS) set(on bool) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.changes = append(f.changes, on)
@@ -74,14 +82,14 @@ func TestSOS_StartsAreLimitedAndEndsAreNot(t *testing.T) {
 		c.send(`{"type":"sos","id":"s","on":%t}`, on)
 		return c.read()
 	}
-	ok := message{"type": "ok", "id": "s", "friends": 3.}
+	started, ended := message{"type": "ok", "id": "s", "friends": 3., "reachable": 2.}, message{"type": "ok", "id": "s", "friends": 3.}
 	for range edge.SOSStarts.Burst {
-		require.Equal(t, ok, set(true))
+		require.Equal(t, started, set(true))
 	}
 	require.Equal(t, "too_many", set(true)["code"])
-	require.Equal(t, ok, set(false))
+	require.Equal(t, ended, set(false))
 	s.pass(6 * time.Second)
-	require.Equal(t, ok, set(true))
+	require.Equal(t, started, set(true))
 
 	sos.mu.Lock()
 	require.Equal(t, []bool{true, false, true}, sos.changes[edge.SOSStarts.Burst-1:])
@@ -147,7 +155,7 @@ func TestGW21_SOSCatchUp(t *testing.T) {
 	}
 }
 
-type noRequests struct{ ports.Accounts }
+type noRequests struct{ ports.SocketAccounts }
 
 func (noRequests) Attached(context.Context, presence.UserID, ports.Self) error {
 	return ports.ErrUnavailable

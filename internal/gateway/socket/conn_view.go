@@ -1,16 +1,8 @@
 package socket
 
 import (
-	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
 )
-
-// LiveViews is an optional extension of Live.
-type LiveViews interface {
-	// SetView says whether conn is in the foreground. In the background, its far list ends
-	// without a push. In the foreground, it is pushed the full view and the state of each room.
-	SetView(user presence.UserID, conn presence.ConnID, on bool)
-}
 
 // viewing says which views a client receives. The gateway filters them, so that nothing an
 // actor sends to friends depends on it.
@@ -35,11 +27,7 @@ func (v *viewing) admits(awaits viewing, full bool) bool {
 }
 
 func (c *Conn) takeView(f *wire.Frame) {
-	live, ok := c.sockets.ports.Live.(LiveViews)
-	if !ok {
-		c.fail(f, wire.NewError(wire.UnknownType, "type", ""))
-		return
-	}
+	live := c.sockets.ports.Live
 	if !f.On {
 		c.enterBackground()
 		c.ok(f)

@@ -11,12 +11,6 @@ import (
 // kernel may be refusing others. In ordinary churn, logins and closes cancel out.
 const surge = 200
 
-// CutOffLive is an optional extension of Live.
-type CutOffLive interface {
-	// CutOff is Detach for a client that is expected to reconnect.
-	CutOff(user presence.UserID, conn presence.ConnID)
-}
-
 // Crowd records until when the servers have kept clients from connecting.
 type Crowd struct {
 	now func() time.Time // the clock of the actors

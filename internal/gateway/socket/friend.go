@@ -26,6 +26,6 @@ func (c *Conn) takeFriend(f *wire.Frame) {
 		return
 	}
 	c.call(f, func(ctx context.Context) error {
-		return ports.CallStranger(ctx, p.Strangers, c.user, edge.StrangerCall(f))
+		return p.Strangers.CallStranger(ctx, c.user, edge.StrangerCall(f))
 	})
 }

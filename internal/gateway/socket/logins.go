@@ -29,12 +29,6 @@ const (
 	maxRetryAfter = time.Minute // clients obey no more
 )
 
-// LoadingLive is an optional extension of Live.
-type LoadingLive interface {
-	// Behind reports whether so many new sessions wait for their friends that further ones should wait too.
-	Behind() bool
-}
-
 // loginQueue admits logins in order, and only as fast as the node completes them. A client is
 // connected before its friendships are read. Without this queue, a wave of clients would see empty
 // maps while those reads time out and are repeated, and would delay everybody else's fixes.
@@ -70,8 +64,8 @@ func (q *loginQueue) adjust(by int32) {
 func LoginsQueued(h *Hub) bool { return h.logins.waiting.Load() >= loginSlots/2 }
 
 // await returns the function that ends a login's turn, or nil if the turn did not come in time.
-// live may be nil.
-func (q *loginQueue) await(ctx context.Context, live LoadingLive) (done func()) {
+// No turn begins while behind returns true.
+func (q *loginQueue) await(ctx context.Context, behind func() bool) (done func()) {
 	q.waiting.Add(1)
 	defer q.waiting.Add(-1)
 	began := time.Now()
@@ -84,7 +78,7 @@ func (q *loginQueue) await(ctx context.Context, live LoadingLive) (done func()) 
 		return nil
 	}
 	release := sync.OnceFunc(func() { <-q.slots })
-	for live != nil && live.Behind() {
+	for behind() {
 		if !task.Pause(ctx, behindPoll) {
 			release()
 			q.adjust(1)

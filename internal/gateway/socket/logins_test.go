@@ -22,13 +22,13 @@ func TestLoginsWaitWhileTheNodeIsBehind(t *testing.T) {
 		live := new(behindLive)
 		live.Store(true)
 		q, start := newLoginQueue(), time.Now()
-		require.Nil(t, q.await(t.Context(), live))
+		require.Nil(t, q.await(t.Context(), live.Behind))
 		require.Equal(t, loginWait, time.Since(start))
 
 		var admitted atomic.Int32
 		for range maxWaitingLogins {
 			go func() {
-				if done := q.await(t.Context(), live); done != nil {
+				if done := q.await(t.Context(), live.Behind); done != nil {
 					admitted.Add(1)
 					done()
 				}
@@ -58,7 +58,7 @@ func TestALongWaveIsRefusedBeforeTheUpgrade(t *testing.T) {
 					continue
 				}
 				go func() {
-					done := q.await(t.Context(), nil)
+					done := q.await(t.Context(), neverBehind)
 					if done == nil {
 						late.Add(1)
 						return
@@ -78,7 +78,7 @@ func TestALongWaveIsRefusedBeforeTheUpgrade(t *testing.T) {
 		time.Sleep(loginWait + takes)
 
 		for range maxWaitingLogins {
-			q.await(t.Context(), nil)()
+			q.await(t.Context(), neverBehind)()
 		}
 		require.Zero(t, q.excess.Load(), "the queue has its full length again")
 	})
@@ -89,9 +89,9 @@ func TestSlowLoginsDelayOthersOnlyBriefly(t *testing.T) {
 		q, start := newLoginQueue(), time.Now()
 		var slow []func()
 		for range loginSlots {
-			slow = append(slow, q.await(t.Context(), nil))
+			slow = append(slow, q.await(t.Context(), neverBehind))
 		}
-		require.NotNil(t, q.await(t.Context(), nil))
+		require.NotNil(t, q.await(t.Context(), neverBehind))
 		require.Equal(t, slotLasts, time.Since(start))
 
 		synctest.Wait()
@@ -124,3 +124,5 @@ func TestAFullLoginQueueDelaysNoNewConnection(t *testing.T) {
 		require.Zero(t, time.Since(start))
 	})
 }
+
+func neverBehind() bool { return false }

@@ -22,15 +22,15 @@ const Subprotocol = "kith.v1.json"
 // SocketPorts is what the WebSocket side needs of the rest.
 type SocketPorts struct {
 	Live      ports.Live
-	Accounts  ports.Accounts
+	Accounts  ports.SocketAccounts
 	Rooms     ports.Rooms // nil = there are none here
 	Readiness ports.Readiness
-	Strangers ports.Strangers
-	Far       ports.Far
-	Router    ports.Router  // nil = this is the only node
-	Keys      ports.Keys    // nil = only JWTs are accepted
-	Viewers   ports.Viewers // nil = there are no follow links
-	SOS       ports.SOS     // nil = sos messages are unavailable
+	Strangers ports.Strangers // nil = they are disabled
+	Far       ports.Far       // likewise
+	Router    ports.Router    // nil = this is the only node
+	Keys      ports.Keys      // nil = only JWTs are accepted
+	Viewers   ports.Viewers   // nil = there are no follow links
+	SOS       ports.SOS       // nil = sos messages are unavailable
 }
 
 // Sockets takes WebSocket connections: an http.Handler for GET /v1/ws.
@@ -43,10 +43,6 @@ type Sockets struct {
 	refusals *rate.Limiter
 	byIP     *edge.Allowances
 	up       ws.HTTPUpgrader
-
-	loading  LoadingLive  // ports.Live, or nil
-	prompt   PromptLive   // likewise
-	delaying DelayingLive // likewise
 }
 
 // NewSockets returns the handler. The hub is made first, since the actors' host
@@ -58,9 +54,6 @@ func NewSockets(hub *Hub, ports SocketPorts, auth *edge.Auth) *Sockets {
 		byIP: edge.NewAllowances(), refusals: limiter(plainRefusals),
 		up: ws.HTTPUpgrader{Timeout: 5 * time.Second, Protocol: func(p string) bool { return p == Subprotocol }},
 	}
-	s.loading, _ = ports.Live.(LoadingLive)
-	s.prompt, _ = ports.Live.(PromptLive)
-	s.delaying, _ = ports.Live.(DelayingLive)
 	if files := openFiles() - FileReserve; files > 0 && (s.most == 0 || files < s.most) {
 		s.most = files
 	}

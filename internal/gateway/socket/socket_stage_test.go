@@ -221,6 +221,7 @@ func (s *stage) eventually(what string, ok func() bool) {
 
 // stageLive records what it is called for, and answers as actors would.
 type stageLive struct {
+	ports.Live
 	hub      *Hub
 	mu       sync.Mutex
 	calls    []string
@@ -269,6 +270,15 @@ func (l *stageLive) Attach(user presence.UserID, conn presence.ConnID, device pr
 
 func (l *stageLive) Detach(user presence.UserID, _ presence.ConnID) { l.note("detach %d", user) }
 
+func (l *stageLive) CutOff(user presence.UserID, conn presence.ConnID) { l.Detach(user, conn) }
+
+func (*stageLive) Behind() bool                                                       { return false }
+func (*stageLive) Hurry()                                                             {}
+func (*stageLive) AskForFix(presence.UserID, presence.ConnID, presence.DeviceID) bool { return false }
+func (*stageLive) MustReconnect(presence.UserID, presence.ConnID, presence.DeviceID) bool {
+	return false
+}
+
 func (l *stageLive) Report(b *presence.Batch) {
 	l.mu.Lock()
 	hold, durable := l.hold, l.durable
@@ -312,16 +322,14 @@ func (l *stageLive) Rest(user presence.UserID, _ presence.ConnID, device presenc
 	l.note("rest %d %s", user, device)
 }
 
-func (l *stageLive) SetRadius(user presence.UserID, radius float32) {
+func (l *stageLive) SetRadius(user presence.UserID, conn presence.ConnID, radius float32) {
 	l.note("radius %d %.0f", user, radius)
-	l.mu.Lock()
-	conn := l.lastConn
-	l.mu.Unlock()
 	l.hub.Push(conn, &presence.Change{Full: true})
 }
 
 // stageAccounts knows users by name, and fails as it is told to.
 type stageAccounts struct {
+	ports.SocketAccounts
 	mu       sync.Mutex
 	calls    []string
 	failure  error
@@ -390,6 +398,11 @@ func (a *stageAccounts) Share(ctx context.Context, user presence.UserID, friend 
 	return a.do(ctx, "share %d %q %s %t", user, friend, mode, until != 0)
 }
 
+// Arrive has every connection read its requests and rooms.
+func (a *stageAccounts) Arrive(context.Context, presence.UserID) (_ ports.Self, asked, inRooms bool, _ error) {
+	return ports.Self{}, true, true, nil
+}
+
 func (a *stageAccounts) Attached(_ context.Context, _ presence.UserID, told ports.Self) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -397,7 +410,7 @@ func (a *stageAccounts) Attached(_ context.Context, _ presence.UserID, told port
 	return nil
 }
 
-func (a *stageAccounts) Cards(ctx context.Context, users []presence.PublicID) (all []presence.Person, err error) {
+func (a *stageAccounts) CardsFor(_ context.Context, _ presence.UserID, users []presence.PublicID) (all []presence.Person, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, user := range users {
@@ -408,22 +421,10 @@ func (a *stageAccounts) Cards(ctx context.Context, users []presence.PublicID) (a
 	return all, a.nameless
 }
 
-func (a *stageAccounts) SetCard(context.Context, presence.UserID, presence.CardChange) error {
-	return nil
-}
-
-func (a *stageAccounts) Me(context.Context, presence.UserID, string) (ports.Me, error) {
-	return ports.Me{}, nil
-}
-
 func (a *stageAccounts) Requests(ctx context.Context, user presence.UserID) ([]presence.Notice, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.requests, nil
-}
-
-func (a *stageAccounts) Erase(ctx context.Context, user presence.UserID) error {
-	return a.do(ctx, "erase %d", user)
 }
 
 type stageReadiness struct {

@@ -13,6 +13,11 @@ func (c *Conn) takeStrangers(f *wire.Frame) {
 		c.fail(f, bad)
 		return
 	}
+	port := c.sockets.ports.Strangers
+	if port == nil {
+		c.fail(f, edge.PortError(ports.ErrNoStrangers))
+		return
+	}
 	ctx, cancel := c.choice(f)
 	defer cancel()
 	c.mu.Lock()
@@ -22,7 +27,7 @@ func (c *Conn) takeStrangers(f *wire.Frame) {
 	}
 	c.strangerState().storing = true
 	c.mu.Unlock()
-	begin, err := ports.OptIn(ctx, c.sockets.ports.Strangers, c.user, change, pools)
+	begin, err := port.OptIn(ctx, c.user, change, pools)
 	if err != nil {
 		c.fail(f, edge.PortError(err))
 		c.endStoring(false)
@@ -46,10 +51,10 @@ func (c *Conn) endStoring(optedOut bool) {
 	}
 }
 
-// strangerSide is the side of privacy cells in metres, or 0 if it is not known.
+// strangerSide is the side of privacy cells in metres, or 0 if strangers are disabled.
 func (c *Conn) strangerSide() int {
-	if lists, ok := c.sockets.ports.Strangers.(ports.StrangerLists); ok {
-		return lists.Side()
+	if port := c.sockets.ports.Strangers; port != nil {
+		return port.Side()
 	}
 	return 0
 }

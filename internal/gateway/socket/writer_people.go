@@ -75,7 +75,7 @@ func (c *Conn) introduce(f *batch, all []unmet) {
 	}
 	ctx, cancel := context.WithTimeout(hub.ctx, cardsWithin)
 	defer cancel()
-	people, err := c.cards(ctx, users)
+	people, err := c.sockets.ports.Accounts.CardsFor(ctx, c.user, users)
 	if err != nil {
 		hub.cardsFrom.Store(int64(hub.clock() + cardsAgain))
 		c.leaveNameless(all)
@@ -95,18 +95,6 @@ func (c *Conn) introduce(f *batch, all []unmet) {
 	defer c.mu.Unlock()
 	c.framesOut++
 	c.noteSent("people", noNote)
-}
-
-// viewerCards is an optional extension of Accounts, which remembers the cards that a user was shown.
-type viewerCards interface {
-	CardsFor(ctx context.Context, viewer presence.UserID, users []presence.PublicID) ([]presence.Person, error)
-}
-
-func (c *Conn) cards(ctx context.Context, users []presence.PublicID) ([]presence.Person, error) {
-	if accounts, ok := c.sockets.ports.Accounts.(viewerCards); ok {
-		return accounts.CardsFor(ctx, c.user, users)
-	}
-	return c.sockets.ports.Accounts.Cards(ctx, users)
 }
 
 // named reports whether names can be read, as far as the hub knows.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/account"
-	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -30,8 +29,6 @@ type ArrivalStore interface {
 	SharesPlaceEvents(ctx context.Context, user presence.UserID) (bool, error)
 }
 
-var _ ports.RecentArrivals = Service{}
-
 // keptSince returns the time of the oldest event that has not expired.
 func (s Service) keptSince() presence.Millis {
 	if s.c.KeepArrivals == 0 {
@@ -40,7 +37,7 @@ func (s Service) keptSince() presence.Millis {
 	return s.rules().Now - presence.Millis(s.c.KeepArrivals.Milliseconds())
 }
 
-// Arrivals implements ports.RecentArrivals. A page never ends between two events of the same time.
+// Arrivals implements ports.Places. A page never ends between two events of the same time.
 func (s Service) Arrivals(ctx context.Context, viewer presence.UserID, user presence.PublicID, before presence.Millis) (all []presence.Alert, more bool, err error) {
 	for {
 		some, unverified, err := s.Store.PlaceEvents(ctx, viewer, user, s.keptSince(), before, arrivalPage+1, s.rules())
@@ -109,12 +106,12 @@ func (s Service) ExpireArrivals(ctx context.Context) {
 	j.Run(ctx, s.c.Log, job.Periodic(func(ctx context.Context) error { return s.Store.ExpirePlaceEvents(ctx, s.keptSince()) }))
 }
 
-// ShareArrivals implements ports.RecentArrivals.
+// ShareArrivals implements ports.Places.
 func (s Service) ShareArrivals(ctx context.Context, user presence.UserID, on bool) error {
 	return account.GatewayError(s.Store.SharePlaceEvents(ctx, user, on, s.rules().Now))
 }
 
-// SharesArrivals implements ports.RecentArrivals.
+// SharesArrivals implements ports.Places.
 func (s Service) SharesArrivals(ctx context.Context, user presence.UserID) (on *bool, chosen bool, err error) {
 	if s.c.KeepArrivals == 0 {
 		return nil, false, nil

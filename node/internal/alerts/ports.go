@@ -4,16 +4,10 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/account"
-	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
-var (
-	_ ports.BackendPlaces  = Service{}
-	_ ports.TrackerRegions = Service{}
-)
-
-// Owner implements ports.BackendPlaces. A backend's call need not reach the user's home: elsewhere,
+// Owner implements ports.Places. A backend's call need not reach the user's home: elsewhere,
 // a new place gets its first side from history, as it does for a user who is offline.
 func (s Service) Owner(ctx context.Context, user presence.PublicID) (presence.UserID, error) {
 	u, err := s.Store.User(ctx, user)

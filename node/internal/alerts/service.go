@@ -146,12 +146,12 @@ func (s Service) Choices(ctx context.Context, user presence.UserID) ([]presence.
 	return all, account.GatewayError(err)
 }
 
-// ChooseForAll implements ports.AlertDefaults.
+// ChooseForAll implements ports.AlertChoices.
 func (s Service) ChooseForAll(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error {
 	return s.stored(ctx, s.Store.ChooseForAll(ctx, user, choice))
 }
 
-// DefaultChoice implements ports.AlertDefaults.
+// DefaultChoice implements ports.AlertChoices.
 func (s Service) DefaultChoice(ctx context.Context, user presence.UserID) (presence.AlertChoice, error) {
 	choice, err := s.Store.DefaultChoice(ctx, user)
 	return choice, account.GatewayError(err)

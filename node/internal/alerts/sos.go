@@ -7,16 +7,13 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/sosnotice"
-	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 )
 
-var _ ports.SOSCalls = Service{}
-
-// SetSOS implements ports.SOS.
-func (s Service) SetSOS(ctx context.Context, user presence.UserID, on bool, fixes ...presence.Fix) (int, error) {
-	return s.setSOS(ctx, &presence.Observation{Kind: presence.SOSAlert, User: user, On: on}, fixes)
+// EndSOS implements ports.SOS.
+func (s Service) EndSOS(ctx context.Context, user presence.UserID) (int, error) {
+	return s.setSOS(ctx, &presence.Observation{Kind: presence.SOSAlert, User: user}, nil)
 }
 
 func (s Service) setSOS(ctx context.Context, o *presence.Observation, fixes []presence.Fix) (int, error) {
@@ -54,7 +51,7 @@ func (s Service) locate(ctx context.Context, o *presence.Observation, fixes []pr
 	return err
 }
 
-// PressSOS implements ports.SOSCalls.
+// PressSOS implements ports.SOS.
 func (s Service) PressSOS(ctx context.Context, user presence.UserID, device presence.DeviceID, fixes ...presence.Fix) (friends, reachable int, err error) {
 	if device != "" {
 		s.Host.Send(actors.User(user), &actors.TakeLead{Device: device, SOS: true})
@@ -109,7 +106,7 @@ func (s Service) reachable(ctx context.Context, user presence.UserID) (n int) {
 	return n
 }
 
-// MarkSOSSeen implements ports.SOSCalls.
+// MarkSOSSeen implements ports.SOS.
 func (s Service) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID) error {
 	return s.stored(ctx, s.Store.MarkSOSSeen(ctx, viewer, sender, s.rules()))
 }

@@ -81,7 +81,7 @@ func (s Logins) self(l *login) ports.Self {
 	return self
 }
 
-// Arrive implements socket.Arrivals.
+// Arrive implements ports.SocketAccounts.
 func (s Logins) Arrive(ctx context.Context, user presence.UserID) (self ports.Self, asked, inRooms bool, err error) {
 	r := &s.Changes.logins
 	l, was := r.find(user)

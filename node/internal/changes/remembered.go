@@ -16,7 +16,7 @@ type login struct {
 	user           presence.UserID
 	public         presence.PublicID
 	self           ports.Self
-	asked, inRooms bool // see socket.Arrivals
+	asked, inRooms bool // see ports.SocketAccounts.Arrive
 
 	// Guarded by remembered.mu.
 	session presence.Session // 0 until a socket has attached

@@ -24,7 +24,7 @@ type Histories struct {
 	cluster *Cluster // nil = a single node
 }
 
-// AwaitFixes implements ports.FixAwaiter.
+// AwaitFixes implements ports.Histories.
 func (h *Histories) AwaitFixes(ctx context.Context, user presence.UserID) {
 	h.Writer.AwaitDelayed(ctx, user)
 }
@@ -49,12 +49,12 @@ func (h *Histories) History(ctx context.Context, user presence.PublicID, q ports
 	return rows, page.Next, nil
 }
 
-// DeleteHistory implements ports.HistoryDeleter.
+// DeleteHistory implements ports.Histories.
 func (h *Histories) DeleteHistory(ctx context.Context, user presence.PublicID, from, to presence.Millis) error {
 	return h.delete(ctx, user, "", from, to, func(id presence.UserID) error { return h.DB.DeleteHistory(ctx, id, from, to) })
 }
 
-// DeleteDeviceHistory implements ports.DeviceHistoryDeleter.
+// DeleteDeviceHistory implements ports.Histories.
 func (h *Histories) DeleteDeviceHistory(ctx context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis) error {
 	return h.delete(ctx, user, device, from, to, func(id presence.UserID) error { return h.DB.DeleteDeviceHistory(ctx, id, device, from, to) })
 }

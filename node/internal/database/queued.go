@@ -80,7 +80,7 @@ func (h *Histories) awaitEverywhere(ctx context.Context, user presence.UserID) e
 
 type awaitedKey struct{}
 
-// AwaitAllFixes implements ports.AllFixesAwaiter.
+// AwaitAllFixes implements ports.Histories.
 func (h *Histories) AwaitAllFixes(ctx context.Context) context.Context {
 	within, cancel := context.WithTimeout(ctx, queryWait)
 	defer cancel()

@@ -159,12 +159,7 @@ type Strangers struct {
 // Strangers wraps s.
 func (t *Table) Strangers(s account.Strangers) Strangers { return Strangers{s, t} }
 
-// Meet implements ports.Strangers.
-func (s Strangers) Meet(ctx context.Context, user presence.UserID, until presence.Millis, name *string) (begin func(), err error) {
-	return s.OptIn(ctx, user, presence.MeetingChange{Until: until, Name: name}, "")
-}
-
-// OptIn implements ports.StrangerLists.
+// OptIn implements ports.Strangers.
 func (s Strangers) OptIn(ctx context.Context, user presence.UserID, change presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
 	c := s.table.begin(ctx, user, "strangers")
 	optOut := presence.MeetingChange{Name: copyOf(change.Name), Card: copyOf(change.Card), Pool: copyOf(change.Pool), Linger: copyOf(change.Linger), EndMatches: change.EndMatches}
@@ -179,7 +174,7 @@ func (s Strangers) OptIn(ctx context.Context, user presence.UserID, change prese
 	return begin, c.end(ctx, change.Until == 0, err)
 }
 
-// CallStranger implements ports.Greetings.
+// CallStranger implements ports.Strangers.
 func (s Strangers) CallStranger(ctx context.Context, user presence.UserID, call ports.StrangerCall) error {
 	if call.Op == ports.OpRequest {
 		return s.Strangers.CallStranger(ctx, user, call)

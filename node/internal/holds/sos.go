@@ -26,7 +26,7 @@ type SOS struct {
 // SOS wraps s.
 func (t *Table) SOS(s alerts.Service) SOS { return SOS{s, t} }
 
-// PressSOS implements ports.SOSCalls.
+// PressSOS implements ports.SOS.
 func (s SOS) PressSOS(ctx context.Context, user presence.UserID, device presence.DeviceID, fixes ...presence.Fix) (friends, reachable int, err error) {
 	if len(fixes) == 0 {
 		s.table.Gather(ctx, user)

@@ -13,11 +13,6 @@ import (
 
 const introductionLifetime = 30 * 24 * time.Hour
 
-var (
-	_ ports.Introductions      = Service{}
-	_ ports.IntroducingInvites = Service{}
-)
-
 // IntroductionStore keeps the friend requests that users are offered.
 type IntroductionStore interface {
 	Introduce(ctx context.Context, via, user presence.UserID, others []presence.UserID, invited bool, expires presence.Millis) error
@@ -53,7 +48,7 @@ func (s Service) stored(ctx context.Context, err error) error {
 	return account.GatewayError(err)
 }
 
-// Introduce implements ports.Introductions.
+// Introduce implements ports.OwnInvites.
 func (s Service) Introduce(ctx context.Context, via presence.UserID, a, b presence.PublicID) error {
 	ids, err := s.introducible(ctx, via, a, b)
 	if err != nil {
@@ -62,18 +57,18 @@ func (s Service) Introduce(ctx context.Context, via presence.UserID, a, b presen
 	return s.stored(ctx, s.Store.Introduce(ctx, via, ids[0], ids[1:], false, s.after(introductionLifetime)))
 }
 
-// Introductions implements ports.Introductions.
+// Introductions implements ports.OwnInvites.
 func (s Service) Introductions(ctx context.Context, user presence.UserID) ([]presence.Person, error) {
 	all, err := s.Store.Introductions(ctx, user, s.after(0))
 	return all, account.GatewayError(err)
 }
 
-// Dismiss implements ports.Introductions.
+// Dismiss implements ports.OwnInvites.
 func (s Service) Dismiss(ctx context.Context, user presence.UserID, other presence.PublicID) error {
 	return s.stored(ctx, s.Store.DismissIntroduction(ctx, user, other))
 }
 
-// InviteIntroducing implements ports.IntroducingInvites.
+// InviteIntroducing implements ports.OwnInvites.
 func (s Service) InviteIntroducing(ctx context.Context, key string, inviter presence.PublicID, name string, friends []presence.PublicID) (ports.OwnInvite, error) {
 	via, err := s.Accounts.Store.User(ctx, inviter)
 	if err != nil {
@@ -88,19 +83,19 @@ func (s Service) InviteIntroducing(ctx context.Context, key string, inviter pres
 	})
 }
 
-// IntroducedBy implements ports.IntroducingInvites.
+// IntroducedBy implements ports.OwnInvites.
 func (s Service) IntroducedBy(ctx context.Context, invite string) ([]presence.Person, error) {
 	all, err := s.Store.InviteIntroductions(ctx, hash(invite), s.after(0))
 	return all, account.GatewayError(err)
 }
 
-// InviterName implements ports.IntroducingInvites.
+// InviterName implements ports.OwnInvites.
 func (s Service) InviterName(ctx context.Context, invite string) (string, error) {
 	name, err := s.Store.InviterName(ctx, hash(invite))
 	return name, account.GatewayError(err)
 }
 
-// Answer implements ports.IntroducingInvites. The invite is used up by now, so no failure may keep the
+// Answer implements ports.OwnInvites. The invite is used up by now, so no failure may keep the
 // browser from getting its key.
 func (s Service) Answer(ctx context.Context, user presence.UserID, ask, dismiss []presence.PublicID) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeTimeout)

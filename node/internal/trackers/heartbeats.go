@@ -139,7 +139,7 @@ func (t *Trackers) DateHeartbeat(ctx context.Context, user presence.UserID, fix 
 	return max(fix.TS, end-wholeSeconds), nil
 }
 
-// LastFixMayBeWithheld implements ports.HeartbeatDates.
+// LastFixMayBeWithheld implements ports.Phones.
 func (t *Trackers) LastFixMayBeWithheld(ctx context.Context, user presence.UserID) (bool, error) {
 	end, err := t.store.LastRestrictionEnd(ctx, user, presence.Millis(t.now().UnixMilli()))
 	if err != nil || end == 0 {

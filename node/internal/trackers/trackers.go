@@ -11,7 +11,6 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/internal/work/spread"
 	"github.com/kith-nearby/kith/internal/work/task"
@@ -50,8 +49,6 @@ type Trackers struct {
 
 	restored atomic.Pointer[presence.Millis] // when a backup was last restored; nil = not read yet
 }
-
-var _ ports.HeartbeatDates = (*Trackers)(nil)
 
 // New returns the trackers of a single node.
 func New(db database.DB, h *host.Host, stale time.Duration, now func() time.Time, log *slog.Logger) *Trackers {
