@@ -26,7 +26,7 @@ const writeTimeout = 5 * time.Second
 // the store first, then to the actors of both, so what a view shows is never
 // ahead of what is kept.
 type Accounts struct {
-	Store      store.Store
+	Store      store.Database
 	Names      *Names // of the same store
 	AutoCreate bool   // the first login creates a user
 	Tell       func(actors.Address, actors.Message)
@@ -36,8 +36,6 @@ type Accounts struct {
 	Mutual     bool          // a user who hides from a friend does not see the friend either
 	// NoClientFriends refuses the requests and acceptances of clients.
 	NoClientFriends bool
-	// Deprecated: Upgrading is not used.
-	Upgrading func() bool
 	// Inspect asks a user's actor for its state; closely adds devices and friends. here
 	// is false if the user has no actor.
 	Inspect func(ctx context.Context, id presence.UserID, closely bool) (s user.Snapshot, here bool, err error)
@@ -179,22 +177,21 @@ func (a *Accounts) Share(ctx context.Context, user presence.UserID, friend prese
 			return GatewayError(err)
 		}
 	}
-	return a.setShare(a.dated(ctx), user, them.ID, a.millis(), mode, until, then)
+	return a.setShare(a.dated(ctx), user, them.ID, mode, until, then)
 }
 
 // noUser is an id that no user has, where 0 means everyone.
 const noUser = presence.MaxUserID
 
 // setShare sets a share, with everyone for friend 0, and tells the user's actor and
-// devices. Friends may know of reports up to seen if they see no more. The caller
-// holds the user's turn.
-func (a *Accounts) setShare(ctx context.Context, user, friend presence.UserID, seen presence.Millis, mode presence.Mode, until presence.Millis, then *presence.Mode) error {
+// devices. The caller holds the user's turn.
+func (a *Accounts) setShare(ctx context.Context, user, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) error {
 	ctx, cancel := writing(ctx)
 	defer cancel()
-	_ = a.note(ctx, seen, user, mode) // without it friends know of an earlier time, which is no reason not to hide
+	_ = a.note(ctx, a.millis(), user, mode) // without it friends know of an earlier time, which is no reason not to hide
 	if friend == 0 {
-		if db, ok := a.Store.(store.Listings); ok && mode != presence.None {
-			_ = db.Unhide(ctx, user, a.millis()) // without it, a cell that starts may list the user before the tick
+		if mode != presence.None {
+			_ = a.Store.Unhide(ctx, user, a.millis()) // without it, a cell that starts may list the user before the tick
 		}
 		u, err := a.Store.SetAll(ctx, user, mode, until, then)
 		if err != nil {
@@ -236,7 +233,7 @@ func (a *Accounts) Requests(ctx context.Context, user presence.UserID) ([]presen
 // confirm precedes an answer that rests on a read alone, since the call may repeat a write that
 // has not reached the standby. read must still find the user id, or nobody if that is 0.
 func (a *Accounts) confirm(ctx context.Context, id presence.UserID, read func() (store.User, error)) error {
-	db, ok := a.Store.(store.Replicated)
+	db, ok := a.Store.(store.Replicated) // only PostgreSQL has a standby
 	if !ok {
 		return nil
 	}

@@ -20,12 +20,12 @@ import (
 
 // broken is a store whose writes of friendships fail as told, after the write.
 type broken struct {
-	store.Store
+	store.Database
 	err error
 }
 
 func (b *broken) Do(ctx context.Context, op store.Op, x, y presence.UserID, now presence.Millis) (store.Outcome, error) {
-	out, err := b.Store.Do(ctx, op, x, y, now)
+	out, err := b.Database.Do(ctx, op, x, y, now)
 	if err == nil {
 		err = b.err
 	}
@@ -45,7 +45,7 @@ func newRig(t *testing.T, users ...presence.PublicID) *accountsRig {
 	db, err := sqlite.Open(t.Context(), sqlitetest.File(t), sqlite.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, db.Close()) })
-	r := &accountsRig{store: &broken{Store: db}, ids: map[presence.PublicID]presence.UserID{}, names: map[presence.UserID]presence.PublicID{}, mine: map[presence.PublicID]*mine{}}
+	r := &accountsRig{store: &broken{Database: db}, ids: map[presence.PublicID]presence.UserID{}, names: map[presence.UserID]presence.PublicID{}, mine: map[presence.PublicID]*mine{}}
 	r.Accounts = &Accounts{Store: r.store, Names: NewNames(r.store), Tell: r.tell, TellRooms: func(actors.Message) {}, Now: func() time.Time { return time.UnixMilli(1_700_000_000_000) }}
 	r.Inspect = func(context.Context, presence.UserID, bool) (s user.Snapshot, here bool, err error) { return }
 	for _, user := range users {

@@ -17,11 +17,8 @@ func (a *Accounts) Erase(ctx context.Context, user presence.UserID) error {
 	if errors.Is(err, store.ErrNotFound) {
 		return cmp.Or(a.confirm(ctx, 0, read), GatewayError(err))
 	}
-	remove := a.Store.Erase
-	if db, ok := a.Store.(store.FriendSync); ok {
-		remove = func(ctx context.Context, id presence.UserID) (store.Erased, error) {
-			return db.EraseSelf(ctx, id, a.millis())
-		}
+	remove := func(ctx context.Context, id presence.UserID) (store.Erased, error) {
+		return a.Store.EraseSelf(ctx, id, a.millis())
 	}
 	return a.erase(ctx, remove, u, err)
 }

@@ -13,7 +13,7 @@ import (
 
 // unfinished is a store that is too slow in removing history, or full.
 type unfinished struct {
-	store.Store
+	store.Database
 	err    error // nil = it is not
 	waited []presence.UserID
 }
@@ -23,7 +23,7 @@ func (c *unfinished) EraseHistory(ctx context.Context, id presence.UserID) error
 	if c.err != nil {
 		return c.err
 	}
-	return c.Store.EraseHistory(ctx, id)
+	return c.Database.EraseHistory(ctx, id)
 }
 
 func TestAccounts_Erase(t *testing.T) {
@@ -51,7 +51,7 @@ func TestAccounts_AnEraseThatIsCutHasHiddenTheUser(t *testing.T) {
 		r := newRig(t, "alice", "bob")
 		require.NoError(t, r.SetFriends(t.Context(), "alice", "bob", true))
 		r.tellings()
-		c := &unfinished{Store: r.store, err: fault}
+		c := &unfinished{Database: r.store, err: fault}
 		r.Accounts.Store = c
 		require.ErrorIs(t, r.Erase(t.Context(), r.ids["alice"]), ports.ErrUnavailable)
 		require.Equal(t, []string{"alice: *actors.Erased", "bob: friends=false with alice offline"}, r.tellings())
@@ -84,7 +84,7 @@ func (l *leftOver) Erasing(_ context.Context, public presence.PublicID) (presenc
 // the end, and not_found only once nothing is left.
 func TestAccounts_AskingAgainWaitsForTheRest(t *testing.T) {
 	r := newRig(t, "alice")
-	c := &unfinished{Store: r.store, err: store.ErrUnavailable}
+	c := &unfinished{Database: r.store, err: store.ErrUnavailable}
 	r.Accounts.Store = &leftOver{c, "alice", r.ids["alice"]}
 	require.ErrorIs(t, r.EraseUser(t.Context(), "alice"), ports.ErrUnavailable)
 	r.tellings()

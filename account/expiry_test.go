@@ -14,8 +14,7 @@ import (
 // Another node stores "hide" after this one has read the expired share.
 func TestShareExpiry_NeverOverwritesANewerShare(t *testing.T) {
 	r := newRig(t, "alice", "bob")
-	db, exact, start := r.store.Store, presence.Exact, r.Now()
-	r.Accounts.Store = db
+	db, exact, start := r.store.Database, presence.Exact, r.Now()
 	for _, id := range r.ids {
 		require.NoError(t, r.Share(t.Context(), id, "", presence.Area, r.millis()+1000, &exact))
 	}

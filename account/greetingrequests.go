@@ -30,14 +30,10 @@ func (a *Accounts) answerGreeting(ctx context.Context, user presence.UserID, do 
 // greeter returns the other user of a greeting that has an open request to user, or has been accepted.
 // Any other greeting gives store.ErrNotFound, since an effect on a request by name would identify its person.
 func (a *Accounts) greeter(ctx context.Context, user presence.UserID, id string) (store.User, error) {
-	db, ok := a.Store.(conversations)
-	if !ok {
-		return store.User{}, store.ErrNotFound
-	}
-	other, err := db.FindRequest(ctx, user, id)
+	other, err := a.Store.FindRequest(ctx, user, id)
 	if errors.Is(err, store.ErrNotFound) {
 		var g greeting.Greeting
-		other, g, err = db.FindGreeting(ctx, user, id, a.millis())
+		other, g, err = a.Store.FindGreeting(ctx, user, id, a.millis())
 		if errors.Is(err, greeting.ErrUnknown) || err == nil && !g.Accepted() {
 			err = store.ErrNotFound
 		}

@@ -16,15 +16,6 @@ import (
 // searchedPages bounds the search for a stranger in the list of a pool.
 const searchedPages = 50
 
-// conversations is a store that keeps both sides of each greeting.
-type conversations interface {
-	SendGreeting(ctx context.Context, e store.Encounter, o greeting.Opening, d store.Delivery) (store.Change, error)
-	AcceptGreeting(ctx context.Context, e store.Encounter, text string) (store.Change, error)
-	FindGreeting(ctx context.Context, user presence.UserID, id string, now presence.Millis) (presence.UserID, greeting.Greeting, error)
-	FindRequest(ctx context.Context, user presence.UserID, id string) (presence.UserID, error)
-	FindAcquaintance(ctx context.Context, user presence.UserID, other presence.PublicID, now presence.Millis) (presence.UserID, greeting.Greeting, error)
-}
-
 // target is the stranger that a call names.
 type target struct {
 	store.Encounter
@@ -38,10 +29,6 @@ type target struct {
 // CallStranger implements ports.Strangers. Its result does not depend on anything that the
 // stranger has done, including erasure.
 func (s Strangers) CallStranger(ctx context.Context, user presence.UserID, c ports.StrangerCall) error {
-	db, ok := s.Store.(store.Greetings)
-	if !ok {
-		return ports.ErrNoStrangers
-	}
 	ctx, cancel := writing(ctx)
 	defer cancel()
 	mine, err := s.Store.Meeting(ctx, user)
@@ -50,7 +37,7 @@ func (s Strangers) CallStranger(ctx context.Context, user presence.UserID, c por
 	}
 	t := &target{Encounter: store.Encounter{User: user, Now: s.millis()}, inPool: func(pool string) bool { return pool == mine.Pool }}
 	if c.Greeter != "" {
-		err = t.findGreeter(ctx, db, c)
+		err = t.findGreeter(ctx, s.Store, c)
 	} else {
 		err = s.findStranger(ctx, t, c)
 	}
@@ -64,15 +51,15 @@ func (s Strangers) CallStranger(ctx context.Context, user presence.UserID, c por
 	defer s.ordered(user, t.Other)()
 	var change store.Change
 	if c.Op == ports.OpRequest {
-		change, err = s.greet(ctx, db, t, mine, s.delivery(t, mine, theirs), c.Text)
+		change, err = s.greet(ctx, t, mine, s.delivery(t, mine, theirs), c.Text)
 	} else {
-		change, err = s.block(ctx, db, t, theirs, c)
+		change, err = s.block(ctx, t, theirs, c)
 	}
 	return s.announce(ctx, &change, err, ports.ErrGreetingLimit)
 }
 
 // greet sends a greeting. In answer to the id of a received one, it accepts that.
-func (s Strangers) greet(ctx context.Context, db store.Greetings, t *target, mine presence.Meeting, d store.Delivery, text string) (store.Change, error) {
+func (s Strangers) greet(ctx context.Context, t *target, mine presence.Meeting, d store.Delivery, text string) (store.Change, error) {
 	o := greeting.Opening{Text: text, Outside: !t.inPool(mine.Pool)}
 	if !o.Outside {
 		o.Own = greeting.Profile{Name: mine.Name, Card: mine.Card}
@@ -86,31 +73,27 @@ func (s Strangers) greet(ctx context.Context, db store.Greetings, t *target, min
 	case t.greeting != nil:
 		o.Seen.Name = t.greeting.Name
 	}
-	both, ok := db.(conversations)
 	switch byGreetingID := greeting.IsID(t.ID); {
-	case !ok:
-		return db.Greet(ctx, t.Encounter, presence.Greeting{Name: o.Own.Name, Text: text}, d)
 	case byGreetingID && t.listed.Sent:
 		return store.Change{}, greeting.ErrNoRequest
 	case byGreetingID && !s.NoClientFriends:
-		change, err := both.AcceptGreeting(ctx, t.Encounter, text)
+		change, err := s.Store.AcceptGreeting(ctx, t.Encounter, text)
 		if errors.Is(err, store.ErrTooMany) { // the limit of friends, not that of greetings
 			err = ports.ErrTooMany
 		}
 		return change, err
 	}
-	return both.SendGreeting(ctx, t.Encounter, o, d)
+	return s.Store.SendGreeting(ctx, t.Encounter, o, d)
 }
 
 // findGreeter resolves the id of a greeting, or a public id. A user can greet the sender of a greeting
 // by public id, and can also block or report a friend or the sender of a request.
 func (t *target) findGreeter(ctx context.Context, db store.Greetings, c ports.StrangerCall) (err error) {
 	t.ID = string(c.Greeter)
-	both, ok := db.(conversations)
-	if ok && greeting.IsID(t.ID) {
-		other, listed, err := both.FindGreeting(ctx, t.User, t.ID, t.Now)
+	if greeting.IsID(t.ID) {
+		other, listed, err := db.FindGreeting(ctx, t.User, t.ID, t.Now)
 		if errors.Is(err, greeting.ErrUnknown) { // a request outlasts its greeting
-			if sender, failed := both.FindRequest(ctx, t.User, t.ID); !errors.Is(failed, store.ErrNotFound) {
+			if sender, failed := db.FindRequest(ctx, t.User, t.ID); !errors.Is(failed, store.ErrNotFound) {
 				other, err = sender, failed
 			}
 		}
@@ -120,8 +103,8 @@ func (t *target) findGreeter(ctx context.Context, db store.Greetings, c ports.St
 	t.greeting = new(presence.Greeting)
 	t.Other, *t.greeting, err = db.Greeted(ctx, t.User, c.Greeter)
 	unknown := errors.Is(err, store.ErrNotFound)
-	if ok && (err == nil || unknown && c.Op != ports.OpRequest) {
-		switch other, listed, failed := both.FindAcquaintance(ctx, t.User, c.Greeter, t.Now); {
+	if err == nil || unknown && c.Op != ports.OpRequest {
+		switch other, listed, failed := db.FindAcquaintance(ctx, t.User, c.Greeter, t.Now); {
 		case failed == nil:
 			t.Other, t.listed, err = other, &listed, nil
 			t.greeting.Name = cmp.Or(t.greeting.Name, listed.Name)
@@ -198,7 +181,7 @@ func (s Strangers) delivery(t *target, mine, theirs presence.Meeting) store.Deli
 
 // block lists the stranger under the alias that the user is being shown, if any. A stored alias
 // would reveal a new one, and its absence a change or an erasure.
-func (s Strangers) block(ctx context.Context, db store.Greetings, t *target, theirs presence.Meeting, c ports.StrangerCall) (_ store.Change, err error) {
+func (s Strangers) block(ctx context.Context, t *target, theirs presence.Meeting, c ports.StrangerCall) (_ store.Change, err error) {
 	var alias string
 	switch {
 	case t.greeting != nil:
@@ -213,9 +196,9 @@ func (s Strangers) block(ctx context.Context, db store.Greetings, t *target, the
 		}
 	}
 	if t.isBlock {
-		return store.Change{}, db.(blockLists).ReportBlock(ctx, t.Encounter, *report)
+		return store.Change{}, s.Store.ReportBlock(ctx, t.Encounter, *report)
 	}
-	return db.BlockStranger(ctx, t.Encounter, alias, report)
+	return s.Store.BlockStranger(ctx, t.Encounter, alias, report)
 }
 
 // announce publishes the result of a write. limit replaces store.ErrTooMany.
@@ -233,11 +216,7 @@ func (s Strangers) announce(ctx context.Context, change *store.Change, err, limi
 
 // StrangerBlocks implements ports.Strangers.
 func (s Strangers) StrangerBlocks(ctx context.Context, user presence.UserID) ([]ports.StrangerBlock, error) {
-	db, ok := s.Store.(store.Greetings)
-	if !ok {
-		return nil, ports.ErrNoStrangers
-	}
-	all, err := db.StrangerBlocks(ctx, user)
+	all, err := s.Store.StrangerBlocks(ctx, user)
 	blocks := make([]ports.StrangerBlock, len(all))
 	for i, b := range all {
 		blocks[i] = ports.StrangerBlock(b)
@@ -247,12 +226,8 @@ func (s Strangers) StrangerBlocks(ctx context.Context, user presence.UserID) ([]
 
 // LiftBlock implements ports.Strangers.
 func (s Strangers) LiftBlock(ctx context.Context, user presence.UserID, id string) error {
-	db, ok := s.Store.(store.Greetings)
-	if !ok {
-		return ports.ErrNoStrangers
-	}
 	ctx, cancel := writing(ctx)
 	defer cancel()
-	change, err := db.LiftBlock(ctx, user, id, s.millis())
+	change, err := s.Store.LiftBlock(ctx, user, id, s.millis())
 	return s.announce(ctx, &change, err, ports.ErrLiftLimit)
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,11 +14,6 @@ const (
 	firstListPolls = 60
 	firstListPause = 50 * time.Millisecond
 )
-
-// lingerers is a store that keeps the cells of users who linger.
-type lingerers interface {
-	LingersAt(ctx context.Context, id presence.UserID, tick presence.Millis) (at geo.Point, ok bool, err error)
-}
 
 // Around implements ports.Strangers.
 func (s Strangers) Around(ctx context.Context, user presence.UserID) (*presence.Lookout, error) {
@@ -58,8 +52,8 @@ func (s Strangers) storedLookout(ctx context.Context, user presence.UserID) (*pr
 	l.On, l.Own, l.Until, l.Next, l.Status = true, m, m.Until, s.Rules.Looks(user, now), presence.StrangersNoFix
 	if u.All.At(now) == presence.None {
 		l.Status = presence.StrangersHidden
-	} else if db, ok := s.Store.(lingerers); ok && m.Linger {
-		at, listed, err := db.LingersAt(ctx, user, s.Rules.ThisTick(now))
+	} else if m.Linger {
+		at, listed, err := s.Store.LingersAt(ctx, user, s.Rules.ThisTick(now))
 		if listed && s.Rules.Snap(at) == at {
 			l.Status = presence.StrangersLingering
 		}

@@ -2,7 +2,6 @@ package account
 
 import (
 	"context"
-	"errors"
 	"sync"
 
 	"github.com/kith-nearby/kith/actors"
@@ -49,12 +48,8 @@ func (a *Accounts) Attached(ctx context.Context, user presence.UserID, told port
 
 // Arrive implements ports.SocketAccounts.
 func (a *Accounts) Arrive(ctx context.Context, user presence.UserID) (self ports.Self, asked, inRooms bool, err error) {
-	db, ok := a.Store.(store.Arrivals)
-	if !ok {
-		return self, false, false, errors.ErrUnsupported
-	}
 	defer a.ordered(user, user)()
-	r, err := db.Arrival(ctx, user)
+	r, err := a.Store.Arrival(ctx, user)
 	return a.self(&r.User), r.Asked || r.SOS, r.InRooms, GatewayError(err)
 }
 

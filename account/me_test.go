@@ -153,7 +153,7 @@ func TestAccounts_AttachedRepairsWhatWasReadTooEarly(t *testing.T) {
 func TestAccounts_MeHasAllFriendsByPages(t *testing.T) {
 	r := newRig(t, "alice")
 	var want, got []presence.PublicID
-	_, err := r.store.Store.(store.Importer).ImportFriends(t.Context(), func(yield func(store.Pair, error) bool) {
+	_, err := r.store.Database.ImportFriends(t.Context(), func(yield func(store.Pair, error) bool) {
 		for i := range 2*friendPage + 1 {
 			want = append(want, presence.PublicID(fmt.Sprintf("friend%03d", i)))
 			if !yield(store.Pair{A: want[i], B: "alice"}, nil) {

@@ -15,28 +15,12 @@ import (
 // maxEarlier is how many earlier profiles a report has.
 const maxEarlier = 10
 
-// profileHistory is a store that keeps former aliases and cards.
-type profileHistory interface {
-	StrangerProfiles(ctx context.Context, e store.Encounter) (all []presence.Meeting, looked, blocked presence.Millis, err error)
-}
-
-// blockLists is a store in which users can report the people whom they have blocked.
-type blockLists interface {
-	FindBlocked(ctx context.Context, user presence.UserID, public presence.PublicID) (presence.UserID, error)
-	FindBlock(ctx context.Context, user presence.UserID, block string) (other presence.UserID, alias string, err error)
-	ReportBlock(ctx context.Context, e store.Encounter, report store.StrangerEvent) error
-}
-
 // findBlocked resolves a public id that the user has blocked, or the id of an entry in the list of blocked strangers.
-func (t *target) findBlocked(ctx context.Context, db store.Greetings) (err error) {
-	lists, ok := db.(blockLists)
-	if !ok {
-		return store.ErrNotFound
-	}
-	if t.Other, err = lists.FindBlocked(ctx, t.User, presence.PublicID(t.ID)); !errors.Is(err, store.ErrNotFound) {
+func (t *target) findBlocked(ctx context.Context, db store.Acquaintances) (err error) {
+	if t.Other, err = db.FindBlocked(ctx, t.User, presence.PublicID(t.ID)); !errors.Is(err, store.ErrNotFound) {
 		return err
 	}
-	t.Other, t.greeting.Name, err = lists.FindBlock(ctx, t.User, t.ID)
+	t.Other, t.greeting.Name, err = db.FindBlock(ctx, t.User, t.ID)
 	t.isBlock = err == nil
 	return err
 }
@@ -87,11 +71,7 @@ func (s Strangers) report(ctx context.Context, t *target, theirs presence.Meetin
 
 // profilesSeen returns the stranger's profiles that the user can have been shown, newest first.
 func (s Strangers) profilesSeen(ctx context.Context, t *target, id presence.StrangerID) (seen []profile, err error) {
-	db, ok := s.Store.(profileHistory)
-	if !ok {
-		return nil, nil
-	}
-	all, looked, blocked, err := db.StrangerProfiles(ctx, t.Encounter)
+	all, looked, blocked, err := s.Store.StrangerProfiles(ctx, t.Encounter)
 	last, ended := s.lastSight(ctx, t, looked, blocked), presence.Millis(0)
 	for _, m := range all {
 		if ended >= last || ended != 0 && t.greeting == nil && t.shown == nil && !s.inUse(t.User, id, ended+s.Rules.Tick) {

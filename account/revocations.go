@@ -5,27 +5,16 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"time"
 
-	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/store"
 )
 
-const (
-	revocationPoll  = 250 * time.Millisecond
-	revocationBatch = 5000 // keys per query
-)
+const revocationBatch = 5000 // keys per query
 
 // watchedKeys has one callback for each socket that uses a key.
 type watchedKeys struct {
 	mu  sync.Mutex
 	all map[store.Secret][]*func()
-}
-
-func (w *watchedKeys) empty() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return len(w.all) == 0
 }
 
 func (w *watchedKeys) hashes() []store.Secret {
@@ -74,20 +63,4 @@ func (k *Keys) Recheck(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// PollRevocations calls Recheck after every revocation, until ctx ends.
-//
-// Deprecated: Follow the change log and call Revoked.
-func (k *Keys) PollRevocations(ctx context.Context) {
-	for handled := int64(-1); task.Pause(ctx, revocationPoll); {
-		if k.watched.empty() {
-			continue
-		}
-		within, cancel := context.WithTimeout(ctx, writeTimeout)
-		if count, err := k.db.RevocationCount(within); err == nil && count != handled && k.Recheck(within) == nil {
-			handled = count
-		}
-		cancel()
-	}
 }

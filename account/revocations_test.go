@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -16,16 +15,10 @@ import (
 	"github.com/kith-nearby/kith/store/sqlite"
 )
 
-// flakyRevocations counts polls, and fails the second query of a poll while down is set.
+// flakyRevocations fails its query while down is set.
 type flakyRevocations struct {
 	store.Database
-	polls atomic.Int32
-	down  atomic.Bool
-}
-
-func (f *flakyRevocations) RevocationCount(ctx context.Context) (int64, error) {
-	f.polls.Add(1)
-	return f.Database.RevocationCount(ctx)
+	down atomic.Bool
 }
 
 func (f *flakyRevocations) RevokedKeys(ctx context.Context, keys []store.Secret) ([]store.Secret, error) {
@@ -44,39 +37,28 @@ func storeWithAnn(t *testing.T) store.Database {
 	return db
 }
 
-func TestKeys_RevocationReachesAnotherNodeWithinASecond(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, db := t.Context(), &flakyRevocations{Database: storeWithAnn(t)}
-		here, there := NewKeys(db, time.Now), NewKeys(db, time.Now)
-		go there.PollRevocations(ctx)
-		wait := func() { time.Sleep(900 * time.Millisecond) }
-		wait()
-		require.Zero(t, db.polls.Load(), "nothing is watched")
+func TestKeys_RecheckFindsTheRevocationsOfAnotherNode(t *testing.T) {
+	ctx, db := t.Context(), &flakyRevocations{Database: storeWithAnn(t)}
+	here, there := NewKeys(db, time.Now), NewKeys(db, time.Now)
+	var revoked []presence.DeviceID
+	watch := func(device presence.DeviceID) (stop func()) {
+		key, err := here.Add(ctx, "ann", device)
+		require.NoError(t, err)
+		return there.Watch(key, func() { revoked = append(revoked, device) })
+	}
+	stopFirst, stopSecond := watch("first"), watch("second")
+	require.NoError(t, here.Revoke(ctx, "ann", "first"))
 
-		watch := func(device presence.DeviceID) (*atomic.Bool, func()) {
-			key, err := here.Add(ctx, "ann", device)
-			require.NoError(t, err)
-			var revoked atomic.Bool
-			return &revoked, there.Watch(key, func() { revoked.Store(true) })
-		}
-		first, stopFirst := watch("first")
-		second, stopSecond := watch("second")
-		wait()
-		require.NoError(t, here.Revoke(ctx, "ann", "first"))
-		wait()
-		require.True(t, first.Load())
+	db.down.Store(true)
+	require.ErrorIs(t, there.Recheck(ctx), store.ErrUnavailable)
+	require.Empty(t, revoked)
+	db.down.Store(false)
+	require.NoError(t, there.Recheck(ctx))
+	require.Equal(t, []presence.DeviceID{"first"}, revoked)
 
-		db.down.Store(true)
-		require.NoError(t, here.Revoke(ctx, "ann", "second"))
-		wait()
-		require.False(t, second.Load())
-		db.down.Store(false)
-		wait()
-		require.True(t, second.Load())
-		stopFirst()
-		stopSecond()
-		require.True(t, there.watched.empty())
-	})
+	stopFirst()
+	stopSecond()
+	require.Empty(t, there.watched.hashes())
 }
 
 func TestKeys_InviteLastsSevenDays(t *testing.T) {

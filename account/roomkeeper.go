@@ -132,18 +132,9 @@ func (r *Rooms) CloseRoom(ctx context.Context, by presence.UserID, id presence.R
 	return roomError(err)
 }
 
-// inviteeStore is a store that records the inviters of each peer.
-type inviteeStore interface {
-	Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) ([]presence.Stay, error)
-}
-
 // Invitees implements ports.RoomKeeper.
 func (r *Rooms) Invitees(ctx context.Context, by presence.UserID, id presence.RoomID, who presence.PublicID) ([]presence.Stay, error) {
-	db, ok := r.Store.(inviteeStore)
-	if !ok {
-		return nil, nil
-	}
-	all, err := db.Invitees(ctx, id, by, who, r.millis())
+	all, err := r.Store.Invitees(ctx, id, by, who, r.millis())
 	return all, roomError(err)
 }
 

@@ -156,8 +156,8 @@ func (r *Rooms) join(ctx context.Context, by *caller, c *ports.RoomCall) (done p
 	if errors.Is(err, store.ErrForbidden) && invite == nil {
 		return done, ports.ErrNoInvite
 	}
-	if guests, ok := r.Store.(store.Attendance); ok && err == nil && by.user.Guest() && c.Name != "" && c.Name != stay.Name {
-		stay.Name, err = c.Name, guests.RenameGuest(ctx, by.user, c.Name)
+	if renames := by.user.Guest() && c.Name != "" && c.Name != stay.Name; err == nil && renames {
+		stay.Name, err = c.Name, r.Store.RenameGuest(ctx, by.user, c.Name)
 	}
 	if err == nil {
 		r.changed(ctx, &room) // perhaps the user owns it now
@@ -251,11 +251,7 @@ func (r *Rooms) invite(ctx context.Context, by *caller, c *ports.RoomCall) (port
 }
 
 func (r *Rooms) revoke(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
-	invites, ok := r.Store.(store.InviteRevoker)
-	if !ok {
-		return done, errors.New("the store cannot revoke invites")
-	}
-	return done, invites.RevokeInvites(ctx, c.Room, by.user, r.millis())
+	return done, r.Store.RevokeInvites(ctx, c.Room, by.user, r.millis())
 }
 
 func (r *Rooms) pin(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
@@ -325,23 +321,12 @@ func (r *Rooms) Attached(ctx context.Context, user presence.UserID, conn presenc
 // Resume is like Attached, and also enters the rooms from which the user is absent. If some are
 // full, the error names them, and the user enters each when it has a seat.
 func (r *Rooms) Resume(ctx context.Context, user presence.UserID, conn presence.ConnID) error {
-	attendance, ok := r.Store.(store.Attendance)
-	if !ok {
-		return r.Attached(ctx, user, conn)
+	if err := r.enter(ctx, user, conn, r.Store.Resume); err != nil {
+		return err
 	}
-	err := r.enter(ctx, user, conn, attendance.Resume)
-	if db, ok := r.Store.(reseater); ok && err == nil {
-		return r.enter(ctx, user, conn, func(ctx context.Context, user presence.UserID, now presence.Millis) ([]presence.Stay, error) {
-			return db.Reseat(ctx, user, 0, now)
-		})
-	}
-	return err
-}
-
-// reseater is an optional extension of the store.
-type reseater interface {
-	// Reseat returns stays with Visit 0 for the rooms that have no seat.
-	Reseat(ctx context.Context, user presence.UserID, room presence.RoomKey, now presence.Millis) ([]presence.Stay, error)
+	return r.enter(ctx, user, conn, func(ctx context.Context, user presence.UserID, now presence.Millis) ([]presence.Stay, error) {
+		return r.Store.Reseat(ctx, user, 0, now)
+	})
 }
 
 func (r *Rooms) enter(ctx context.Context, user presence.UserID, conn presence.ConnID, stays func(context.Context, presence.UserID, presence.Millis) ([]presence.Stay, error)) error {

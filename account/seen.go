@@ -153,27 +153,23 @@ func (a *Accounts) endShare(ctx context.Context, e store.Ending) error {
 	if err != nil || share.Until == 0 || share.Until > a.millis() {
 		return err
 	}
-	db, ok := a.Store.(store.ShareExpiry)
-	if !ok { // such a store has one process, so the lock above is enough
-		return a.setShare(ctx, e.User, e.Friend, share.Until, share.Then, 0, nil)
-	}
 	within, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_ = a.note(within, share.Until, e.User, share.Then) // without it friends see an earlier time
-	return a.expireShare(ctx, db, e)
+	return a.expireShare(ctx, e)
 }
 
 // expireShare ends a share unless another node has ended or replaced it. Every node may
 // try; only the one that succeeds notifies the user.
-func (a *Accounts) expireShare(ctx context.Context, db store.ShareExpiry, e store.Ending) error {
+func (a *Accounts) expireShare(ctx context.Context, e store.Ending) error {
 	if e.Friend == 0 {
-		u, expired, err := db.ExpireAll(ctx, e.User, a.millis())
+		u, expired, err := a.Store.ExpireAll(ctx, e.User, a.millis())
 		if err != nil || !expired {
 			return err
 		}
 		return a.publish(ctx, sharedWithAll(&u))
 	}
-	f, expired, err := db.ExpireShare(ctx, e.User, e.Friend, a.millis())
+	f, expired, err := a.Store.ExpireShare(ctx, e.User, e.Friend, a.millis())
 	if err != nil || !expired {
 		return err
 	}

@@ -17,7 +17,7 @@ import (
 
 // lateStore refuses writes of last-seen times before a time, and hangs in Ending if it is told to.
 type lateStore struct {
-	store.Store
+	store.Database
 	from  time.Time
 	hangs bool
 	seen  []store.Sighting

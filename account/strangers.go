@@ -30,19 +30,10 @@ func (s Strangers) OptIn(ctx context.Context, user presence.UserID, c presence.M
 	return begin, err
 }
 
-// matchStore is a store that knows which friends are matches.
-type matchStore interface {
-	SharedMatches(ctx context.Context, user presence.UserID) ([]presence.PublicID, error)
-}
-
 // endMatches hides the user from each match. Each hide is a choice with the key and age of the
 // opt-out, so a late or repeated call does not undo a share that the user has set since.
 func (s Strangers) endMatches(ctx context.Context, user presence.UserID) error {
-	db, ok := s.Store.(matchStore)
-	if !ok {
-		return nil
-	}
-	matches, err := db.SharedMatches(ctx, user)
+	matches, err := s.Store.SharedMatches(ctx, user)
 	if err != nil {
 		return GatewayError(err)
 	}
@@ -58,21 +49,14 @@ func (s Strangers) endMatches(ctx context.Context, user presence.UserID) error {
 func (s Strangers) changeMeeting(ctx context.Context, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
 	ctx, cancel := writing(ctx)
 	defer cancel()
-	var m presence.Meeting
-	db, listings := s.Store.(store.Listings)
-	switch now := s.millis(); {
-	case !listings && extended(c):
-		return nil, ports.ErrUpgrading
-	case !listings:
-		m, err = s.Store.SetMeeting(ctx, user, c.Until, c.Name)
-	default:
-		m, err = db.OptIn(ctx, user, store.OptIn{MeetingChange: c, Now: now, Tick: s.Rules.ThisTick(now), Pools: pools, Check: func(m presence.Meeting) error {
-			if !pools.Admit(m.Pool) {
-				return presence.ErrPool
-			}
-			return nil
-		}})
+	admit := func(m presence.Meeting) error {
+		if !pools.Admit(m.Pool) {
+			return presence.ErrPool
+		}
+		return nil
 	}
+	now := s.millis()
+	m, err := s.Store.OptIn(ctx, user, store.OptIn{MeetingChange: c, Now: now, Tick: s.Rules.ThisTick(now), Pools: pools, Check: admit})
 	if errors.Is(err, presence.ErrPool) {
 		return nil, presence.ErrPool
 	}
@@ -93,12 +77,6 @@ func (s Strangers) applyMatchEnds(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	_ = s.publish(ctx, &store.Change{}) // otherwise the next poll applies them
-}
-
-// extended reports whether c asks for something that a store without Listings ignores.
-func extended(c presence.MeetingChange) bool {
-	m := c.On(presence.Meeting{}, 0)
-	return m.Pool != "" || m.Card != "" || m.Linger
 }
 
 // Side implements ports.Strangers.

@@ -13,28 +13,28 @@ import (
 
 // noted is a store that notes what it is asked.
 type noted struct {
-	store.Store
+	store.Database
 	asked []string
 }
 
 func (n *noted) User(ctx context.Context, public presence.PublicID) (store.User, error) {
 	n.asked = append(n.asked, "User")
-	return n.Store.User(ctx, public)
+	return n.Database.User(ctx, public)
 }
 
 func (n *noted) UserByID(ctx context.Context, id presence.UserID) (store.User, error) {
 	n.asked = append(n.asked, "UserByID")
-	return n.Store.UserByID(ctx, id)
+	return n.Database.UserByID(ctx, id)
 }
 
 func (n *noted) Do(ctx context.Context, op store.Op, a, b presence.UserID, now presence.Millis) (store.Outcome, error) {
 	n.asked = append(n.asked, "Do")
-	return n.Store.Do(ctx, op, a, b, now)
+	return n.Database.Do(ctx, op, a, b, now)
 }
 
 func (n *noted) SetShare(ctx context.Context, id, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (presence.Friendship, error) {
 	n.asked = append(n.asked, "SetShare")
-	return n.Store.SetShare(ctx, id, friend, mode, until, then)
+	return n.Database.SetShare(ctx, id, friend, mode, until, then)
 }
 
 // TestS5_NobodyCostsAsMuchAsABlocker: the time of an answer follows from what the
@@ -43,7 +43,7 @@ func TestS5_NobodyCostsAsMuchAsABlocker(t *testing.T) {
 	r := newRig(t, "alice", "blocker", "carol")
 	require.NoError(t, r.friend("blocker", ports.OpBlock, "alice"))
 	r.tellings()
-	n := &noted{Store: r.store}
+	n := &noted{Database: r.store}
 	r.Accounts.Store = n
 	asked := func(do func(presence.PublicID) error, who presence.PublicID, want error) []string {
 		n.asked = nil

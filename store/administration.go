@@ -35,8 +35,6 @@ type Administration interface {
 	// subscriptions. The key or token with the hash spare, unless that is nil, stays valid. It returns the
 	// names of the deleted keys, in order.
 	RevokeAll(ctx context.Context, id presence.UserID, notBefore presence.Millis, spare *Secret) (Lockout, []presence.DeviceID, error)
-	// Disconnect is RevokeAll that spares nothing.
-	Disconnect(ctx context.Context, id presence.UserID, notBefore presence.Millis) (Lockout, error)
 	// Lockouts returns the access of those users who have ever been locked out.
 	Lockouts(ctx context.Context, ids []presence.UserID) ([]Lockout, error)
 }

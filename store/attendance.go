@@ -30,6 +30,9 @@ type Attendance interface {
 	OccupiedRooms(ctx context.Context) (map[presence.RoomKey]presence.RoomID, error)
 	// RenameGuest changes the name of a guest. An unknown guest is not an error.
 	RenameGuest(ctx context.Context, guest presence.UserID, name string) error
+	// Reseat begins a visit in the rooms from which a user is absent, or only in room unless that is 0.
+	// It returns their stays, with Visit 0 for a room that has no seat.
+	Reseat(ctx context.Context, user presence.UserID, room presence.RoomKey, now presence.Millis) ([]presence.Stay, error)
 }
 
 // KeptRooms holds what rooms show of people who are offline, and of earlier tenures.
@@ -37,6 +40,9 @@ type KeptRooms interface {
 	// RoomMembers returns the people who belong to a room, in the order in which they first came.
 	// It omits the positions of peers. Of more than MaxListed people, it returns the latest visitors.
 	RoomMembers(ctx context.Context, key presence.RoomKey, peers map[presence.UserID]uint64, now presence.Millis) ([]presence.RoomMember, error)
+	// SomeRoomMembers is RoomMembers for the given members and viewers, and for the members who show
+	// less to one of the viewers than to everybody.
+	SomeRoomMembers(ctx context.Context, key presence.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]presence.RoomMember, error)
 	// SaveRoomPositions ignores positions that were withdrawn or replaced, and those of people who
 	// have left. It takes at most one for each room and user.
 	SaveRoomPositions(ctx context.Context, all []*presence.KeptPosition) error

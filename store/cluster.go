@@ -73,36 +73,8 @@ type UserLister interface {
 	ListUsers(ctx context.Context, from presence.PublicID, limit int) ([]presence.PublicID, error)
 }
 
-// RelationReader reads one entry of a user's lists.
-type RelationReader interface {
-	// Relation returns how other stands to id, as id may know it, and how id shares with
-	// other if they are friends. A user who does not exist is presence.Unrelated.
-	Relation(ctx context.Context, id presence.UserID, other presence.PublicID) (presence.Relation, presence.Share, error)
-}
-
 // Replicated is a store whose reads may see commits that a failover could still lose.
 type Replicated interface {
 	// Sync returns once all that was visible when it was called would survive a failover.
 	Sync(ctx context.Context) error
-}
-
-// Database is a part of what store/sqlite and store/postgres both implement. They also implement
-// interfaces that it does not embed, such as Administration, Alerts, ChangeLog and Push. Unlike
-// Store, it may gain methods in any release.
-type Database interface {
-	Store
-	Importer
-	Attendance
-	Leases
-	SessionNumbers
-	ShareExpiry
-	Subscriptions
-	UserResolver
-	UserLister
-	RelationReader
-	Leads
-	TrackerIDs
-	DeviceKeys
-	Revocations
-	SignIns
 }

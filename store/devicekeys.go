@@ -33,10 +33,8 @@ type DroppedPoints interface {
 // presence.MaxDeviceKeys because a user token can name any device.
 const MaxDrops = 64
 
-// Revocations lets a node find out cheaply which of the keys in use were revoked.
+// Revocations lets a node find out which of the keys in use were revoked.
 type Revocations interface {
-	// RevocationCount changes in every transaction that deletes a key.
-	RevocationCount(ctx context.Context) (int64, error)
 	// RevokedKeys returns those of keys that are not stored.
 	RevokedKeys(ctx context.Context, keys []Secret) ([]Secret, error)
 }

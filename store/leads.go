@@ -13,11 +13,9 @@ type Lead struct {
 	State string // opaque to the store; it holds no position
 }
 
-// Leads keeps the latest Lead of each user.
+// Leads keeps the latest Lead of each user. Logins reads it.
 type Leads interface {
 	// SaveLeads stores the leads of distinct users. It skips those that are older than
 	// the stored one, and those of users who do not exist.
 	SaveLeads(ctx context.Context, all []Lead) error
-	// Lead returns the State last saved, or "".
-	Lead(ctx context.Context, user presence.UserID) (state string, err error)
 }

@@ -11,23 +11,22 @@ type Login struct {
 	Reading
 	Places  []presence.Place
 	Meeting presence.Meeting
-	Lead    string          // see Leads.Lead
+	Lead    string          // the State last saved by Leads, or ""
 	Seen    presence.Millis // see Circles.Seen
 	Lifts   []presence.Lift
 
 	HasWatchlist bool // see Alerts.Watchlist
 }
 
-// Logins combines Friends, Places, Meeting and Lead in one round trip to the database.
+// Logins combines Friends, Places, Meeting and the Lead in one round trip to the database.
 type Logins interface {
 	// Login returns all of them, or ErrNotFound.
 	Login(ctx context.Context, id presence.UserID) (Login, error)
-}
-
-// WatchlistLogins combines Login and Alerts.Watchlist, which both read the user's friends.
-type WatchlistLogins interface {
-	// LoginWithWatchlist returns a nil Watchlist unless Login.HasWatchlist is set.
+	// LoginWithWatchlist adds Alerts.Watchlist, which reads the user's friends too. It is nil
+	// unless Login.HasWatchlist is set.
 	LoginWithWatchlist(ctx context.Context, id presence.UserID) (Login, *presence.Watchlist, error)
+	// LoginWithoutNames is LoginWithWatchlist, but may leave the friends' public ids empty.
+	LoginWithoutNames(ctx context.Context, id presence.UserID) (Login, *presence.Watchlist, error)
 }
 
 // Arrival is what a new connection needs to know of its user. Most users have neither

@@ -19,12 +19,6 @@ type Push interface {
 	AddPushSubscription(ctx context.Context, s PushSubscription, now presence.Millis) error
 	// DeletePushSubscription returns ErrNotFound if the user has no such subscription.
 	DeletePushSubscription(ctx context.Context, user presence.UserID, id string) error
-	// DuePush returns the first message of each selected queue, if it is due. Messages with
-	// fewer tries come first, and push services take turns. It reads all queues and ignores
-	// claims; senders use PushClaims.
-	DuePush(ctx context.Context, q PushQuery) ([]PushMessage, error)
-	// SettlePush records outcomes. It ignores messages that no longer exist.
-	SettlePush(ctx context.Context, outcomes []PushOutcome) error
 	// PushOverflows counts the messages that this process has removed from full queues.
 	PushOverflows() int64
 }
@@ -79,14 +73,6 @@ type PushSubscription struct {
 	ID      string
 	User    presence.UserID
 	Service string // the endpoint's host
-}
-
-// PushQuery selects messages for DuePush.
-type PushQuery struct {
-	SOS        bool // which of the two queues
-	Now        presence.Millis
-	PerService int // the limit for each PushSubscription.Service
-	Limit      int
 }
 
 // PushMessage is an alert that waits for one subscription.

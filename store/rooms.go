@@ -130,6 +130,8 @@ type Invites interface {
 	GuestReturns(ctx context.Context, token Secret, now presence.Millis) (presence.Stay, error)
 	// Guest returns a guest's public id, or ErrNotFound.
 	Guest(ctx context.Context, id presence.UserID) (presence.PublicID, error)
+	// Invitees returns the people whom Kick would take out together with who.
+	Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) ([]presence.Stay, error)
 }
 
 // Served is what the instance that serves a room asks and says of it.

@@ -246,7 +246,7 @@ type Counter string
 // Sessions is a bound of all session numbers that were given out.
 const Sessions Counter = "sessions"
 
-// Store is all of it.
+// Store is the basic part of a Database.
 type Store interface {
 	Users
 	Places
@@ -266,4 +266,50 @@ type Store interface {
 	// Ping fails with ErrUnavailable while the database does not answer, or takes nothing.
 	Ping(ctx context.Context) error
 	Close() error
+}
+
+// Database is every interface of this package that store/sqlite and store/postgres both implement.
+// Add a new one here, so that its users need no type assertion and the compiler checks both.
+type Database interface {
+	Store
+	Administration
+	AlertChoices
+	AlertDefaults
+	Alerts
+	Arrivals
+	Attendance
+	ChangeLog
+	DeviceHistoryDeleter
+	DeviceKeys
+	DroppedPoints
+	FriendPlaces
+	FriendSync
+	Geofences
+	Greetings
+	HistoryDeleter
+	Importer
+	InviteRevoker
+	KeptRooms
+	LastKnown
+	Leads
+	Leases
+	Listings
+	Logins
+	PendingCrossings
+	PlaceOffers
+	Push
+	PushClaims
+	PushTests
+	Revocations
+	RoomActors
+	SessionNumbers
+	SessionReader
+	ShareExpiry
+	SignIns
+	SOSCalls
+	StoredViews
+	Subscriptions
+	TrackerIDs
+	UserLister
+	UserResolver
 }

@@ -19,10 +19,7 @@ type Look struct {
 // Strangers keeps who meets strangers, and what limits them, so that neither a new
 // connection nor a restart gives a fresh allowance.
 type Strangers interface {
-	// SetMeeting has the user meet strangers until m.Until (0 = no more), and returns how
-	// that stands now. name is what these are to call them; nil = as before.
-	SetMeeting(ctx context.Context, id presence.UserID, until presence.Millis, name *string) (presence.Meeting, error)
-	// Meeting returns what SetMeeting did last; the zero Meeting if it never did.
+	// Meeting returns the result of the last Listings.OptIn; the zero Meeting if there was none.
 	Meeting(ctx context.Context, id presence.UserID) (presence.Meeting, error)
 	// LookFrom returns the cell from which the user may look, and notes it: the one they
 	// are in, or, if it would be one too many today, the one before. ok is false if the
@@ -68,7 +65,7 @@ const MaxListings = 64
 // Listings stores where the users who meet strangers are listed, so that a cell can show a tick
 // without having heard from them. A tick is named by its start.
 type Listings interface {
-	// OptIn is SetMeeting with all fields. Opting out deletes the user's listings.
+	// OptIn changes the user's Meeting, and returns the result. Opting out deletes the user's listings.
 	OptIn(ctx context.Context, id presence.UserID, o OptIn) (presence.Meeting, error)
 	// SaveListings ignores the records of users who have opted out.
 	SaveListings(ctx context.Context, listings []presence.Listing, looks []presence.Looking) error
@@ -76,12 +73,12 @@ type Listings interface {
 	// who have since hidden, opted out or been suspended, and expired cells. Unless online is 0, it adds the
 	// other users whose last listing is there and began at that time or later.
 	Listed(ctx context.Context, cell geo.Cell, tick, online presence.Millis) ([]Listed, error)
-	// HasListing reports whether a cell is stored for the user.
-	HasListing(ctx context.Context, id presence.UserID) (bool, error)
 	// LookAt is LookFrom with one cell and one pool per tick: those of the user's first look.
 	LookAt(ctx context.Context, l Look, tick presence.Millis) (Vantage, error)
 	// Unhide precedes a wider share with everyone. It keeps a hidden user unlisted until the next tick.
 	Unhide(ctx context.Context, id presence.UserID, now presence.Millis) error
 	// SweepListings deletes the listings of expired opt-ins, and what no tick from previousTick on needs.
 	SweepListings(ctx context.Context, previousTick, now presence.Millis) error
+	// LingersAt returns the privacy cell that is stored last for a user, unless it has expired by a tick.
+	LingersAt(ctx context.Context, id presence.UserID, tick presence.Millis) (at geo.Point, ok bool, err error)
 }

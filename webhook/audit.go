@@ -171,7 +171,7 @@ func (a *auditor) planRoutine(ctx context.Context) error {
 
 func (a *auditor) viewers(ctx context.Context, home store.Home) (all []presence.UserID, err error) {
 	for after := presence.UserID(0); ; after = all[len(all)-1] {
-		page, err := a.views.Viewers(ctx, home, after, routinePerTick)
+		page, err := a.store.Viewers(ctx, home, after, routinePerTick)
 		if all = append(all, page...); err != nil || len(page) < routinePerTick {
 			return all, err
 		}
@@ -181,7 +181,7 @@ func (a *auditor) viewers(ctx context.Context, home store.Home) (all []presence.
 // findVacancies compares the homes in the store with the membership. Every process does so,
 // in order to know the times if it takes over the sweep.
 func (a *auditor) findVacancies(ctx context.Context) error {
-	stored, err := a.views.ViewHomes(ctx)
+	stored, err := a.store.ViewHomes(ctx)
 	if err != nil {
 		return err
 	}

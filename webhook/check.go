@@ -80,7 +80,7 @@ func (a *auditor) checkAll(ctx context.Context, users []presence.UserID, all boo
 
 func (a *auditor) check(ctx context.Context, users []presence.UserID, all bool) error {
 	a.began = time.Now()
-	views, err := a.views.Views(ctx, users)
+	views, err := a.store.Views(ctx, users)
 	if err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (a *auditor) check(ctx context.Context, users []presence.UserID, all bool) 
 	if len(arrived) == 0 {
 		return nil
 	}
-	if err = a.views.MoveViews(ctx, a.self, arrived); err != nil {
+	if err = a.store.MoveViews(ctx, a.self, arrived); err != nil {
 		for _, user := range arrived {
 			a.plan(user, time.Now())
 		}

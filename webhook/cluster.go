@@ -54,10 +54,6 @@ func (noHomes) Audit(context.Context, []Check) (Missing, error)  { return nil, n
 
 // joinCluster prepares w for sharing the store.
 func (w *Webhooks) joinCluster() {
-	var ok bool
-	if w.views, ok = w.store.(store.StoredViews); !ok {
-		w.views = plainViews{w.store}
-	}
 	if w.homes, w.group = w.c.Cluster.Homes, clusterGroup; w.homes == nil {
 		w.homes = noHomes{}
 	}

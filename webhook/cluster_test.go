@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 func leadAlways(_ string, job func(context.Context)) (stop func()) {
@@ -31,7 +30,7 @@ func (s *stage) joinCluster() (silent *atomic.Bool) {
 		Audit:         func(context.Context, []Check) (Missing, bool) { return nil, !silent.Load() },
 		Lead:          leadAlways,
 	}
-	s.open(struct{ store.Events }{s.db}) // as a program built on an earlier release would
+	s.open(s.db)
 	return silent
 }
 

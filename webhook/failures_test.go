@@ -14,7 +14,7 @@ import (
 )
 
 // brokenQueries is a store whose reads for webhooks fail.
-type brokenQueries struct{ store.Events }
+type brokenQueries struct{ Store }
 
 var errQuery = errors.New("the query is broken")
 

@@ -30,7 +30,7 @@ func (w *Webhooks) storeGroup(ctx context.Context, all []*presence.Transition) (
 	if w.c.Cluster == nil {
 		return w.store.Publish(ctx, all, MaxWaiting)
 	}
-	return w.views.PublishFrom(ctx, w.homes.Self(), all, MaxWaiting)
+	return w.store.PublishFrom(ctx, w.homes.Self(), all, MaxWaiting)
 }
 
 func (w *Webhooks) write(ctx context.Context, all []*presence.Transition) error {

@@ -55,17 +55,22 @@ const (
 	groupWait = 50 * time.Millisecond // between such writes
 )
 
+// Store keeps the events, and the views from which they follow.
+type Store interface {
+	store.Events
+	store.StoredViews
+}
+
 // Webhooks takes transitions and has them sent.
 type Webhooks struct {
 	c       Config
-	store   store.Events
+	store   Store
 	users   Users
 	metrics *metrics
 	senders []*sender
 	group   int // transitions that are written at a time
 
 	// In a cluster.
-	views    store.StoredViews
 	homes    Homes
 	sweeping atomic.Bool // this process holds the lease
 
@@ -83,7 +88,7 @@ type Webhooks struct {
 
 // Open starts sending. It fails if an endpoint cannot be one. With no endpoints nothing
 // is to be published.
-func Open(ctx context.Context, c Config, st store.Events, users Users) (*Webhooks, error) {
+func Open(ctx context.Context, c Config, st Store, users Users) (*Webhooks, error) {
 	if c.Now == nil {
 		c.Now = time.Now
 	}

@@ -198,7 +198,7 @@ func play(t *testing.T, people int, to *receiver, do func(s *stage)) {
 	})
 }
 
-func (s *stage) open(db store.Events) {
+func (s *stage) open(db Store) {
 	w, err := Open(s.t.Context(), s.c, db, s.views)
 	require.NoError(s.t, err)
 	s.w = w
@@ -319,7 +319,7 @@ func TestW4_WhoIsBackAfterARestartCausesNoEvent(t *testing.T) {
 
 // full is a store that takes nothing for a while.
 type full struct {
-	store.Events
+	Store
 	is atomic.Bool
 }
 
@@ -327,14 +327,14 @@ func (f *full) Publish(ctx context.Context, all []*presence.Transition, most int
 	if f.is.Load() {
 		return 0, store.ErrUnavailable
 	}
-	return f.Events.Publish(ctx, all, most)
+	return f.Store.Publish(ctx, all, most)
 }
 
 // TestW6_WhatFindsNoRoomIsPublishedAgain once the store is back.
 func TestW6_WhatFindsNoRoomIsPublishedAgain(t *testing.T) {
 	r := newReceiver(t)
 	play(t, 12, r, func(s *stage) {
-		db := &full{Events: s.db}
+		db := &full{Store: s.db}
 		s.kill()
 		s.open(db)
 		for i := range 6 {
@@ -356,13 +356,13 @@ func TestW6_WhatFindsNoRoomIsPublishedAgain(t *testing.T) {
 
 // counting is a store that counts the reads of a sender.
 type counting struct {
-	store.Events
+	Store
 	reads atomic.Int32
 }
 
 func (c *counting) Waiting(ctx context.Context, webhook, limit int) ([]store.Event, int, error) {
 	c.reads.Add(1)
-	return c.Events.Waiting(ctx, webhook, limit)
+	return c.Store.Waiting(ctx, webhook, limit)
 }
 
 // parallel counts the requests that run at the same time.
@@ -393,7 +393,7 @@ func TestSender_ABacklogIsReadInLargeRounds(t *testing.T) {
 		}
 		_, err := s.db.Publish(s.t.Context(), all, MaxWaiting)
 		require.NoError(s.t, err)
-		db, transport := &counting{Events: s.db}, &parallel{RoundTripper: r, delay: func() { time.Sleep(10 * time.Millisecond) }}
+		db, transport := &counting{Store: s.db}, &parallel{RoundTripper: r, delay: func() { time.Sleep(10 * time.Millisecond) }}
 		s.c.Transport = transport
 		s.open(db)
 		time.Sleep(time.Second)

@@ -110,7 +110,7 @@ func TestNtfy_Release06LeavesItsMessagesQueued(t *testing.T) {
 	f.topic(f.ann, url+"/a", strings.Repeat("&", 200))
 	f.Close()
 	f.enqueue(f.ann, sos(1))
-	due, err := f.db.DuePush(t.Context(), store.PushQuery{SOS: true, Now: f.now(), PerService: 1, Limit: 1})
+	due, err := f.db.ClaimPush(t.Context(), store.PushClaim{Sender: 1, SOS: true, Now: f.now(), PerService: 1, Limit: 1})
 	require.NoError(t, err)
 	require.Len(t, due, 1)
 	_, port, err := net.SplitHostPort(strings.Split(due[0].To.Endpoint, "/")[2])

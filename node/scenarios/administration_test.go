@@ -15,7 +15,6 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/store"
 )
 
 // tokenIssued returns a token with this iat, or with none if issued is zero.
@@ -201,7 +200,7 @@ func TestAdministration_HoldsThroughFaults(t *testing.T) {
 		ownerIsGone(w)
 	}
 
-	_, err := r.db.(store.Administration).Disconnect(t.Context(), logged.id, 1000) // the caller died after its commit
+	_, _, err := r.db.RevokeAll(t.Context(), logged.id, 1000, nil) // the caller died after its commit
 	require.NoError(t, err)
 	requireOut(logged)
 
@@ -224,7 +223,7 @@ func TestAdministration_NoKeyOutlivesADisconnect(t *testing.T) {
 	r.slots[0].ChangeLog.Close()
 	const body = `{"device":"x"}`
 	send := r.holder(tokenIssued(t, "alice", time.Now()), 0).delayed("/v1/me/devices", body)
-	_, err := r.db.(store.Administration).Disconnect(t.Context(), r.id("alice"), 1000)
+	_, _, err := r.db.RevokeAll(t.Context(), r.id("alice"), 1000, nil)
 	require.NoError(t, err)
 	require.Equal(t, 401, send())
 	require.JSONEq(t, `{"devices":[]}`, r.holder(nodetest.Key, 1).expect(200, "GET /v1/users/alice/devices", ""))

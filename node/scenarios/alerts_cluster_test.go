@@ -15,7 +15,6 @@ import (
 
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/wire"
 )
 
@@ -91,7 +90,7 @@ func TestAlerts_AnSOSNeedsNoHome(t *testing.T) {
 	bob.sees("alice", 100)
 	device := decodeAs[struct{ Key string }](t, alice.ok(http.MethodPost, "/v1/me/devices", msg{"device": "app"}))
 	active := func() []presence.Alert {
-		all, err := r.db.(store.Alerts).ActiveSOS(t.Context(), r.id("bob"), 1)
+		all, err := r.db.ActiveSOS(t.Context(), r.id("bob"), 1)
 		require.NoError(t, err)
 		return all
 	}

@@ -354,7 +354,7 @@ func TestArrivals_ARestoreBringsBackNoEventAndNoConsent(t *testing.T) {
 		require.NoError(t, sqlite.Backup(t.Context(), file, backup))
 		r.share(false)
 		r.close()
-		report, err := sqlite.RestoreWith(t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: r.now.now()})
+		report, err := sqlite.Restore(t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: r.now.now()})
 		require.NoError(t, err)
 		require.Equal(t, []sqlite.Restriction{{Kind: "lists of arrivals turned off", Count: 1}}, report.Applied)
 		r.open()

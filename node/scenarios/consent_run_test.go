@@ -290,7 +290,7 @@ func (r *consentRun) restoreBackup() {
 	r.topics.lines = nil
 	r.topics.mu.Unlock()
 	r.close()
-	report, err := sqlite.RestoreWith(r.t.Context(), r.backup, r.databaseFile(), sqlite.RestoreOptions{Aside: r.backup + ".replaced", Now: time.Now()})
+	report, err := sqlite.Restore(r.t.Context(), r.backup, r.databaseFile(), sqlite.RestoreOptions{Aside: r.backup + ".replaced", Now: time.Now()})
 	require.NoError(r.t, err)
 	require.NoError(r.t, report.Gap)
 	r.open()

@@ -186,7 +186,7 @@ func TestEndings_EachGrantEndsOrStays(t *testing.T) {
 				require.NoError(t, os.Remove(file))
 			}
 			restores++
-			report, err := sqlite.RestoreWith(t.Context(), backup, file, sqlite.RestoreOptions{Aside: fmt.Sprint(backup, restores), Now: tw.now.now()})
+			report, err := sqlite.Restore(t.Context(), backup, file, sqlite.RestoreOptions{Aside: fmt.Sprint(backup, restores), Now: tw.now.now()})
 			require.NoError(t, err)
 			require.Equal(t, lose, report.Gap != nil, report.Gap)
 			tw.open()

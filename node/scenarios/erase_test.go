@@ -13,7 +13,7 @@ import (
 )
 
 // unfinished is a store that does not come to the end of a history.
-type unfinished struct{ store.Store }
+type unfinished struct{ store.Database }
 
 func (unfinished) EraseHistory(context.Context, presence.UserID) error {
 	return context.DeadlineExceeded

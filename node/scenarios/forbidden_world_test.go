@@ -465,7 +465,7 @@ func (d *annsDay) restore() {
 	}
 	d.restart("restore", func() {
 		d.tw.close()
-		report, err := sqlite.RestoreWith(t.Context(), d.backup, file, sqlite.RestoreOptions{Aside: d.backup + ".replaced", Now: d.tw.now.now()})
+		report, err := sqlite.Restore(t.Context(), d.backup, file, sqlite.RestoreOptions{Aside: d.backup + ".replaced", Now: d.tw.now.now()})
 		require.NoError(t, err)
 		require.NoError(t, report.Gap)
 	})

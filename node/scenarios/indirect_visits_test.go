@@ -174,7 +174,7 @@ func (w *leakWorld) restore() {
 	w.tw.wait(540 * time.Millisecond)
 	w.tw.close()
 	database, backup := w.files()
-	_, err := sqlite.RestoreWith(w.tw.t.Context(), backup, database, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: time.Now()})
+	_, err := sqlite.Restore(w.tw.t.Context(), backup, database, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: time.Now()})
 	require.NoError(w.tw.t, err)
 	w.tw.open()
 }

@@ -96,9 +96,9 @@ func (w *leakWorld) storedDevices() []presence.LeadDevice {
 	if len(w.script.sent) < 2 {
 		return nil
 	}
-	record, err := w.tw.node.Store.Lead(w.tw.t.Context(), w.tw.id("ann"))
+	login, err := w.tw.node.Store.Login(w.tw.t.Context(), w.tw.id("ann"))
 	require.NoError(w.tw.t, err)
-	return decodeAs[[]presence.LeadDevice](w.tw.t, cmp.Or(record, "[]"))
+	return decodeAs[[]presence.LeadDevice](w.tw.t, cmp.Or(login.Lead, "[]"))
 }
 
 // noteLeadingDevice is the exemption "Which one is shown can depend on how they moved during the restriction".

@@ -328,7 +328,7 @@ func TestLink_EndedAfterABackupStaysEnded(t *testing.T) {
 		require.NoError(t, sqlite.Backup(t.Context(), file, backup))
 		ann.ok(http.MethodDelete, "/v1/me/links/"+ended.ID, nil)
 		tw.close()
-		_, err := sqlite.RestoreWith(t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: tw.now.now()})
+		_, err := sqlite.Restore(t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: tw.now.now()})
 		require.NoError(t, err)
 		tw.open()
 		tw.requireEnded(ended)

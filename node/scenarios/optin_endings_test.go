@@ -53,7 +53,7 @@ func (q *square) backUp() (restore func()) {
 	require.NoError(q.t, sqlite.Backup(q.t.Context(), file, backup))
 	return func() {
 		q.close()
-		_, err := sqlite.RestoreWith(q.t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: q.now.now()})
+		_, err := sqlite.Restore(q.t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: q.now.now()})
 		require.NoError(q.t, err)
 		q.open()
 	}

@@ -246,7 +246,7 @@ func TestARestoreKeepsTheInvitedCovered(t *testing.T) {
 		p.befriend("max")
 		p.user("max")
 		p.close()
-		report, err := sqlite.RestoreWith(t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: p.now.now()})
+		report, err := sqlite.Restore(t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: p.now.now()})
 		require.NoError(t, err)
 		require.NoError(t, report.Gap)
 		p.open()

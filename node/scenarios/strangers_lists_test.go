@@ -108,12 +108,8 @@ func (p *plaza) lists(user, names string) {
 
 // hasCell reports whether the database has a cell of the user.
 func (p *plaza) hasCell(user presence.PublicID) bool {
-	db := p.nodes()[0].Store
-	u, err := db.User(p.t.Context(), user)
-	require.NoError(p.t, err)
-	has, err := db.HasListing(p.t.Context(), u.ID)
-	require.NoError(p.t, err)
-	return has
+	latest := fmt.Sprintf("(SELECT cell FROM listing WHERE user = %d ORDER BY since DESC LIMIT 1)", uint64(p.id(string(user))))
+	return p.rows(latest+" WHERE cell <> 0") > 0
 }
 
 var stayListed = msg{"linger": true}

@@ -148,7 +148,7 @@ func TestApps_AHeartbeatDoesNotConfirmTheFixOfABackup(t *testing.T) {
 		tw.later(2 * time.Hour)
 		pixel.send("lat=52.52&lon=13.4&timestamp=NOW")
 		tw.close()
-		_, err := sqlite.RestoreWith(t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: tw.now.now()})
+		_, err := sqlite.Restore(t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: tw.now.now()})
 		require.NoError(t, err)
 		tw.open()
 

@@ -79,7 +79,7 @@ func TestContract(t *testing.T) {
 	address := pgtest.URL(t)
 	reopen := reopener(t, address, Options{}, address)
 	pgtest.CheckOwners(t, address)
-	storetest.Run(t, func(t *testing.T) store.Store { return &tiered{DB: reopen(t), t: t} })
+	storetest.Run(t, func(t *testing.T) store.Database { return &tiered{DB: reopen(t), t: t} })
 }
 
 func TestDatabaseContract(t *testing.T) { storetest.RunDatabase(t, openChecked(t, pgtest.URL(t))) }

@@ -161,7 +161,7 @@ func TestContract_Tiers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewPCG(1, 2))
-			storetest.RunHistory(t, func(t *testing.T) store.Store {
+			storetest.RunHistory(t, func(t *testing.T) store.Database {
 				db := withArchive(c.open(t), s3test.New(t), time.Minute)
 				db.history.step = []int{30, 700}[r.IntN(2)]
 				return &tiered{DB: db, t: t, move: c.move, r: r, old: phase(db.history.phase.Load()) == converting}

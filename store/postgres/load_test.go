@@ -65,7 +65,8 @@ func source(t *testing.T) (*sqlite.DB, *sql.DB) {
 	require.NoError(t, db.AddAppKey(ctx, ann, "pixel", store.Secret{1}, now))
 	require.NoError(t, db.AddSignIn(ctx, ann, store.Secret{2}, now+1))
 	must(db.Suspend(ctx, bob))
-	must(db.Disconnect(ctx, bob, now))
+	_, _, revokeErr := db.RevokeAll(ctx, bob, now, nil)
+	require.NoError(t, revokeErr)
 	must(db.Erase(ctx, cyd))
 	return db, raw
 }
@@ -85,7 +86,6 @@ func TestLoadKeepsEverything(t *testing.T) {
 	require.Equal(t, must(from.Friends(ctx, 1)), must(db.Friends(ctx, 1)))
 	require.Equal(t, must(from.DeviceKey(ctx, store.Secret{1})), must(db.DeviceKey(ctx, store.Secret{1})))
 	require.Equal(t, must(from.SignIn(ctx, store.Secret{2}, now)), must(db.SignIn(ctx, store.Secret{2}, now)))
-	require.Zero(t, must(db.RevocationCount(ctx)))
 	q := store.HistoryQuery{User: 1, Limit: 1000}
 	require.Equal(t, must(from.Query(ctx, q)), must(db.Query(ctx, q)))
 	require.EqualValues(t, 2, newUser(t, db, "guest~old"))

@@ -55,7 +55,7 @@ func TestFirstSchemaIsMigrated(t *testing.T) {
 	ann := must(db.User(ctx, "ann")).ID
 	require.NoError(t, db.AddAppKey(ctx, ann, "pixel", store.Secret{1}, now))
 	require.NoError(t, db.RevokeKey(ctx, ann, "pixel"))
-	require.EqualValues(t, 1, must(db.RevocationCount(ctx)))
+	require.Len(t, must(db.RevokedKeys(ctx, []store.Secret{{1}})), 1)
 }
 
 // Earlier releases read the version table with goose.

@@ -96,7 +96,7 @@ func randomChoice(random *rand.Rand, a, b presence.UserID) racedChoice {
 			return errOf(db.SetSOS(ctx, &presence.Observation{User: a, On: on == 1}, store.AlertRules{Now: now}))
 		}},
 		{query: "SELECT count(*) FROM meeting" + of + " AND until <> 0", want: on, run: func(ctx context.Context, db *DB) error {
-			return errOf(db.SetMeeting(ctx, a, until, nil))
+			return errOf(db.OptIn(ctx, a, store.OptIn{Until: until}))
 		}},
 		{query: "SELECT hidden FROM stay" + of, want: on, run: func(ctx context.Context, db *DB) error {
 			return errOf(db.HideIn(ctx, "r", a, on == 1, now))

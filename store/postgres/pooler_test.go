@@ -25,7 +25,7 @@ func TestPoolerContract(t *testing.T) {
 	t.Parallel()
 	direct := pgtest.Role(t)
 	reopen := reopener(t, pgtest.Pooled(t, direct), Options{}, direct)
-	storetest.Run(t, func(t *testing.T) store.Store {
+	storetest.Run(t, func(t *testing.T) store.Database {
 		db := withArchive(reopen(t), s3test.New(t), time.Minute)
 		return &tiered{DB: db, t: t, move: moveAtRandom, r: rand.New(rand.NewPCG(3, 4))}
 	})

@@ -65,10 +65,10 @@ func (db *DB) SkipRevisions(t *testing.T, n uint64) uint64 { return revtest.SQLi
 
 func TestContract(t *testing.T) {
 	t.Run("default", func(t *testing.T) {
-		storetest.Run(t, func(t *testing.T) store.Store { return openNew(t, Options{}) })
+		storetest.Run(t, func(t *testing.T) store.Database { return openNew(t, Options{}) })
 	})
 	t.Run("tiny", func(t *testing.T) {
-		storetest.RunHistory(t, func(t *testing.T) store.Store { return openNew(t, tiny) })
+		storetest.RunHistory(t, func(t *testing.T) store.Database { return openNew(t, tiny) })
 	})
 }
 

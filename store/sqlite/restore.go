@@ -18,7 +18,7 @@ import (
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
-// RestoreOptions configures RestoreWith.
+// RestoreOptions configures Restore.
 type RestoreOptions struct {
 	// Aside is the name under which the replaced database is kept.
 	Aside string
@@ -31,7 +31,7 @@ type RestoreOptions struct {
 	Now time.Time
 }
 
-// RestoreReport is the result of RestoreWith.
+// RestoreReport is the result of Restore.
 type RestoreReport struct {
 	// Sources lists the databases whose restrictions were applied.
 	Sources []string
@@ -47,17 +47,11 @@ type Restriction struct {
 	Count int
 }
 
-// Restore is RestoreWith for callers that need no report.
-func Restore(ctx context.Context, backup, database, aside string) error {
-	_, err := RestoreWith(ctx, backup, database, RestoreOptions{Aside: aside, Now: time.Now()})
-	return err
-}
-
-// RestoreWith replaces a database, which must not be in use, with a copy of a backup. It first
+// Restore replaces a database, which must not be in use, with a copy of a backup. It first
 // applies to the copy the revocations, blocks, reduced shares and erasures made since the
 // backup. If the database does not show all of them, it ends all follow links, invites, guests and
 // push subscriptions. The database stays in place until the copy is complete.
-func RestoreWith(ctx context.Context, backup, database string, o RestoreOptions) (report RestoreReport, err error) {
+func Restore(ctx context.Context, backup, database string, o RestoreOptions) (report RestoreReport, err error) {
 	if _, err := os.Lstat(o.Aside); err == nil {
 		return report, fmt.Errorf("%s exists; move it away", o.Aside)
 	}

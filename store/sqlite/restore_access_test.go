@@ -14,15 +14,15 @@ func TestRestore_AppliesLockouts(t *testing.T) {
 	s := newSite(t, "ann", "bob", "cat", "dan")
 	s.addKey("bob", "pixel")
 	s.ok(s.Suspend(s.ctx, s.id("cat")))
-	s.ok(s.Disconnect(s.ctx, s.id("dan"), 1000))
+	s.ok(s.RevokeAll(s.ctx, s.id("dan"), 1000, nil))
 	s.addKey("dan", "kept")
 	backup := s.backup()
 
 	s.ok(s.Suspend(s.ctx, s.id("ann")))
-	s.ok(s.Disconnect(s.ctx, s.id("bob"), 2000))
+	s.ok(s.RevokeAll(s.ctx, s.id("bob"), 2000, nil))
 	s.ok(s.Unsuspend(s.ctx, s.id("cat")))
 	s.ok(s.Suspend(s.ctx, s.id("new1")))
-	s.ok(s.Disconnect(s.ctx, s.id("new2"), 3000))
+	s.ok(s.RevokeAll(s.ctx, s.id("new2"), 3000, nil))
 	for range 2 {
 		report := s.restore(backup)
 		require.Equal(t, "ann 1 0, bob 0 2000, cat 1 0, dan 0 1000, new1 1 0, new2 0 3000", s.list(selectAccess))
@@ -43,7 +43,7 @@ func TestRestore_KeepsLockoutsInABackupOfAnOlderSchema(t *testing.T) {
 	s.ok(old.Close())
 
 	s.ok(s.Suspend(s.ctx, s.id("ann")))
-	s.ok(s.Disconnect(s.ctx, s.id("bob"), 2000))
+	s.ok(s.RevokeAll(s.ctx, s.id("bob"), 2000, nil))
 	s.restore(backup)
 	require.Equal(t, "ann 1 0, bob 0 2000", s.list(selectAccess))
 }

@@ -51,7 +51,7 @@ func TestRestore_ClearsAlertsWithoutADatabaseToCompare(t *testing.T) {
 	backup := s.backup()
 	s.ok(s.Close())
 	s.ok(os.Remove(s.file))
-	s.ok(RestoreWith(s.ctx, backup, s.file, RestoreOptions{Aside: s.file + ".aside", Now: time.Now()}))
+	s.ok(Restore(s.ctx, backup, s.file, RestoreOptions{Aside: s.file + ".aside", Now: time.Now()}))
 	s.reopen()
 	require.Equal(t, "home 0, work 0", s.alertRows())
 }

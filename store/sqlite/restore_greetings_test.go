@@ -18,7 +18,7 @@ func TestRestore_AppliesDeclinesAndBlocksOfStrangers(t *testing.T) {
 	meets := func(a, b presence.PublicID) store.Encounter {
 		return store.Encounter{User: s.id(a), Other: s.id(b), ID: string("s~" + b), Now: now}
 	}
-	s.ok(s.Greet(s.ctx, meets("bob", "ann"), presence.Greeting{}, store.DeliverRequest))
+	s.ok(s.SendGreeting(s.ctx, meets("bob", "ann"), greeting.Opening{}, store.DeliverRequest))
 	backup := s.backup()
 
 	s.ok(s.Do(s.ctx, store.Decline, s.id("ann"), s.id("bob"), now))
@@ -28,7 +28,7 @@ func TestRestore_AppliesDeclinesAndBlocksOfStrangers(t *testing.T) {
 	s.ok(err)
 	for range 2 {
 		s.restore(backup)
-		s.ok(s.Greet(s.ctx, meets("bob", "ann"), presence.Greeting{}, store.DeliverRequest))
+		s.ok(s.SendGreeting(s.ctx, meets("bob", "ann"), greeting.Opening{}, store.DeliverRequest))
 		require.Empty(t, s.list("SELECT asker FROM request"))
 		got, err := s.StrangerBlocks(s.ctx, s.id("ann"))
 		s.ok(err)
@@ -51,7 +51,7 @@ func TestRestore_KeepsGreetingsAndReportsButNoWithdrawnOnes(t *testing.T) {
 		return all
 	}
 	for _, sender := range []presence.PublicID{"bob", "cat"} {
-		s.ok(s.Greet(s.ctx, store.Encounter{User: s.id(sender), Other: s.id("ann"), ID: "id", Now: now}, presence.Greeting{Text: "hi"}, store.DeliverRequest))
+		s.ok(s.SendGreeting(s.ctx, store.Encounter{User: s.id(sender), Other: s.id("ann"), ID: "id", Now: now}, greeting.Opening{Text: "hi"}, store.DeliverRequest))
 	}
 	s.ok(s.BlockStranger(s.ctx, store.Encounter{User: s.id("bob"), Other: s.id("cat"), ID: "id2", Now: now}, "", &store.StrangerEvent{Kind: store.ReportEvents}))
 	s.ok(s.SetPools(s.ctx, s.id("ann"), "fair"))

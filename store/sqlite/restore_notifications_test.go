@@ -21,7 +21,7 @@ func TestRestore_SendsNoQueuedNotification(t *testing.T) {
 		s.ok(err)
 		counts := []int{len(events), waiting}
 		for _, sos := range []bool{false, true} {
-			due, err := s.DuePush(s.ctx, store.PushQuery{SOS: sos, Now: s.clock, PerService: 10, Limit: 10})
+			due, err := s.ClaimPush(s.ctx, store.PushClaim{Sender: 1, SOS: sos, Now: s.clock, PerService: 10, Limit: 10})
 			s.ok(err)
 			counts = append(counts, len(due))
 		}

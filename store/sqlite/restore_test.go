@@ -80,7 +80,7 @@ func (s *site) replace(backup string, earlier ...string) RestoreReport {
 	s.t.Helper()
 	s.ok(s.Close())
 	s.aside = append(s.aside, fmt.Sprint(s.file, ".before-", len(s.aside)))
-	report, err := RestoreWith(s.ctx, backup, s.file, RestoreOptions{Aside: s.aside[len(s.aside)-1], Earlier: earlier, Now: time.UnixMilli(int64(restoreTime))})
+	report, err := Restore(s.ctx, backup, s.file, RestoreOptions{Aside: s.aside[len(s.aside)-1], Earlier: earlier, Now: time.UnixMilli(int64(restoreTime))})
 	s.ok(err)
 	return report
 }
@@ -147,14 +147,14 @@ func TestRestore_AppliesRestrictionsOfUsers(t *testing.T) {
 	s.addKey("ann", "kept")
 	s.ok(s.AddSignIn(s.ctx, ann, secretOf("cancelled"), restoreTime+1))
 	s.ok(s.AddSignIn(s.ctx, s.id("bob"), secretOf("open"), restoreTime+1))
-	s.ok(s.SetMeeting(s.ctx, ann, restoreTime+1, nil))
+	s.ok(s.OptIn(s.ctx, ann, store.OptIn{Until: restoreTime + 1}))
 	s.ok(s.SetCard(s.ctx, ann, presence.CardChange{Name: new("Ann")}))
 	s.ok(s.Append(s.ctx, []*presence.Batch{testBatch(ann, 3), testBatch(eve, 5)}))
 	backup := s.backup()
 
 	s.ok(s.RevokeKey(s.ctx, ann, "lost"))
 	s.ok(s.CancelSignIns(s.ctx, ann))
-	s.ok(s.SetMeeting(s.ctx, ann, 0, nil))
+	s.ok(s.OptIn(s.ctx, ann, store.OptIn{}))
 	s.ok(s.SetCard(s.ctx, ann, presence.CardChange{Name: new("")}))
 	s.ok(s.SetAll(s.ctx, s.id("bob"), presence.None, restoreTime+9, &area))
 	for _, friend := range []presence.PublicID{"cat", "dan", "eve"} {

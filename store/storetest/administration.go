@@ -12,7 +12,7 @@ import (
 )
 
 func testLockouts(t *testing.T, s *fixture, db store.Database) {
-	admin := db.(store.Administration)
+	admin := db
 	ctx, u, other := t.Context(), s.user(t), s.user(t)
 	key, invite := *secret("lockout key"), *secret("lockout invite")
 	require.NoError(t, db.AddAppKey(ctx, u.ID, "pixel", key, now))
@@ -51,7 +51,7 @@ func testLockouts(t *testing.T, s *fixture, db store.Database) {
 	require.NoError(t, db.AddAppKey(ctx, u.ID, "pixel", key, now))
 
 	want.Access = presence.Access{NotBefore: now + 1000, Lockouts: 3}
-	returns(t, want)(admin.Disconnect(ctx, u.ID, now)) // from a node whose clock is behind
+	returns(t, want)(s.disconnect(t, u.ID)) // from a node whose clock is behind
 	require.Contains(t, log.next(), store.Change{Lockout: &want})
 	returns(t, []store.Secret{key, browser})(db.RevokedKeys(ctx, []store.Secret{key, browser}))
 	_, err = db.SignIn(ctx, invite, now)
@@ -68,5 +68,11 @@ func testLockouts(t *testing.T, s *fixture, db store.Database) {
 func testSimilarUsers(t *testing.T, s *fixture, db store.Database) {
 	s.create(t, "Iris", now)
 	s.create(t, "IRIS", now)
-	returns(t, map[presence.PublicID]presence.PublicID{"iRis": "Iris"})(db.(store.Administration).SimilarUsers(t.Context(), []presence.PublicID{"iRis", "IRIS", "irish"}))
+	returns(t, map[presence.PublicID]presence.PublicID{"iRis": "Iris"})(db.SimilarUsers(t.Context(), []presence.PublicID{"iRis", "IRIS", "irish"}))
+}
+
+// disconnect revokes all credentials of a user.
+func (s *fixture) disconnect(t *testing.T, id presence.UserID) (store.Lockout, error) {
+	l, _, err := s.RevokeAll(t.Context(), id, now, nil)
+	return l, err
 }

@@ -10,10 +10,7 @@ import (
 )
 
 func testAttendance(t *testing.T, s *fixture) {
-	db, ok := s.Store.(store.Attendance)
-	if !ok {
-		t.Skip("the store does not implement store.Attendance")
-	}
+	db := s.Database
 	ctx := t.Context()
 	owner, bob, eve := s.user(t).ID, s.user(t).ID, s.user(t).ID
 	r := s.room(t, owner, "r", true) // three seats

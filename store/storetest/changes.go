@@ -22,7 +22,7 @@ type logReader struct {
 }
 
 func readLog(t *testing.T, db store.Database) *logReader {
-	r := &logReader{ChangeLog: db.(store.ChangeLog), t: t}
+	r := &logReader{ChangeLog: db, t: t}
 	var err error
 	r.position, err = r.LastChange(t.Context())
 	require.NoError(t, err)
@@ -62,8 +62,8 @@ func testChangeLog(t *testing.T, s *fixture, db store.Database) {
 	card := presence.CardChange{Name: new("not UTF-8: \xff")}
 	shown, err := db.SetCard(ctx, a.ID, card)
 	require.NoError(t, err)
-	succeeds(t)(db.SetMeeting(ctx, a.ID, now, nil))
-	succeeds(t)(db.SetMeeting(ctx, a.ID, 0, nil))
+	succeeds(t)(db.OptIn(ctx, a.ID, store.OptIn{Until: now}))
+	succeeds(t)(db.OptIn(ctx, a.ID, store.OptIn{}))
 	require.Equal(t, []store.Change{{Card: &store.CardChange{Change: card, Shown: shown}}, {StrangersOff: a.ID}}, log.next())
 
 	s.do(t, store.Block, b.ID, a.ID)

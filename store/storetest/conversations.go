@@ -19,10 +19,7 @@ import (
 // conversationStore is what a node needs for greetings and reports besides store.Greetings.
 type conversationStore interface {
 	SetGreetingRules(greeting.Rules)
-	SendGreeting(ctx context.Context, e store.Encounter, o greeting.Opening, d store.Delivery) (store.Change, error)
-	AcceptGreeting(ctx context.Context, e store.Encounter, text string) (store.Change, error)
 	ListGreetings(ctx context.Context, user presence.UserID, before int64, limit int, now presence.Millis) ([]greeting.Greeting, error)
-	FindAcquaintance(ctx context.Context, user presence.UserID, other presence.PublicID, now presence.Millis) (presence.UserID, greeting.Greeting, error)
 	Reply(ctx context.Context, user presence.UserID, id, text, key string, now presence.Millis) error
 	CloseGreeting(ctx context.Context, user presence.UserID, id string, now presence.Millis) error
 	Reports(ctx context.Context, created presence.Millis, id string, limit int, now presence.Millis) ([]greeting.Report, error)
@@ -51,7 +48,7 @@ func testConversations(t *testing.T, s *fixture, db store.Database) {
 		"RemovedMatch": testRemovedMatch, "ReportsMerge": testReportsMerge, "ReportsAtOnce": testReportsAtOnce, "ReportLimit": testReportLimit,
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := talk{strangers{s, db.(store.Greetings), t}, db.(conversationStore)}
+			s := talk{strangers{s, t}, db.(conversationStore)}
 			defer s.db.SetGreetingRules(greeting.Rules{})
 			run(t, s)
 		})
@@ -61,7 +58,7 @@ func testConversations(t *testing.T, s *fixture, db store.Database) {
 // send greets b under an id, and returns a's newest greeting.
 func (s talk) send(a, b store.User, id, text string) string {
 	o := greeting.Opening{Text: text, Own: greeting.Profile{Name: "sender", Card: `{"a":1}`}, Seen: greeting.Profile{Name: "recipient"}}
-	succeeds(s.t)(s.db.SendGreeting(s.t.Context(), store.Encounter{User: a.ID, Other: b.ID, ID: id, Now: now}, o, store.DeliverRequest))
+	succeeds(s.t)(s.SendGreeting(s.t.Context(), store.Encounter{User: a.ID, Other: b.ID, ID: id, Now: now}, o, store.DeliverRequest))
 	return s.greetings(a)[0].ID
 }
 
@@ -101,7 +98,7 @@ func (s talk) closes(u store.User, id string) {
 }
 
 func (s talk) accept(u, other store.User, id, text string) error {
-	_, err := s.db.AcceptGreeting(s.t.Context(), store.Encounter{User: u.ID, Other: other.ID, ID: id, Now: now}, text)
+	_, err := s.AcceptGreeting(s.t.Context(), store.Encounter{User: u.ID, Other: other.ID, ID: id, Now: now}, text)
 	return err
 }
 
@@ -175,7 +172,7 @@ func testSecondIDIsAnotherPerson(t *testing.T, s talk) {
 
 	a, b = s.user(t), s.user(t)
 	for day := range presence.Millis(2) { // without requests, the webhook gets one a day
-		succeeds(t)(s.Greet(t.Context(), store.Encounter{User: a.ID, Other: b.ID, ID: fmt.Sprint(day), Now: now + day*oneDay}, presence.Greeting{Text: fmt.Sprint(day)}, store.DeliverEvent))
+		succeeds(t)(s.SendGreeting(t.Context(), store.Encounter{User: a.ID, Other: b.ID, ID: fmt.Sprint(day), Now: now + day*oneDay}, greeting.Opening{Text: fmt.Sprint(day)}, store.DeliverEvent))
 	}
 	s.do(t, store.Befriend, b.ID, a.ID)
 	require.Equal(t, []string{"open >1", "accepted >0", "accepted 0"}, slices.Concat(s.shows(a), s.shows(b)))
@@ -219,7 +216,7 @@ func testRequestsOfEarlierReleases(t *testing.T, s talk) {
 }
 
 func testSuspendedSenders(t *testing.T, s talk) {
-	ctx, admin := t.Context(), s.Store.(store.Administration)
+	ctx, admin := t.Context(), s.Database
 	a, b, _, received := s.begin()
 	c, named := s.user(t), s.user(t)
 	s.send(c, a, "id", "hey")
@@ -271,7 +268,7 @@ func testConversationExpiry(t *testing.T, s talk) {
 	require.Empty(t, listed(b, start+50*oneDay), "its request does not bring it back")
 	require.Len(t, s.reportsBy(old, 0), 1)
 	require.Empty(t, s.reportsBy(old, today))
-	require.NoError(t, s.Store.(store.ChangeLog).TrimChanges(ctx, time.Hour))
+	require.NoError(t, s.TrimChanges(ctx, time.Hour))
 	require.Equal(t, []int{0, 1, 1}, []int{len(listed(old, start)), len(listed(a, start)), len(listed(b, start))})
 	require.Empty(t, s.reportsBy(old, 0))
 }
@@ -293,12 +290,12 @@ func (s talk) reportsBy(u store.User, at presence.Millis) (all []greeting.Report
 func testReports(t *testing.T, s talk) {
 	ctx := t.Context()
 	a, b, sent, received := s.begin()
-	_, _, err := s.db.FindAcquaintance(ctx, a.ID, b.Public, now)
+	_, _, err := s.FindAcquaintance(ctx, a.ID, b.Public, now)
 	require.ErrorIs(t, err, store.ErrNotFound, "it would confirm a guess")
 	require.NoError(t, s.accept(b, a, received, "insult"))
 	s.says(a, sent, "stop")
 	s.do(t, store.Block, b.ID, a.ID)
-	other, g, err := s.db.FindAcquaintance(ctx, a.ID, b.Public, now)
+	other, g, err := s.FindAcquaintance(ctx, a.ID, b.Public, now)
 	returns(t, []any{b.ID, sent})([]any{other, g.ID}, err)
 	for range 2 {
 		succeeds(t)(s.BlockStranger(ctx, store.Encounter{User: a.ID, Other: b.ID, ID: sent, Now: now}, "", &store.StrangerEvent{Kind: store.ReportEvents, Reason: "rude", Name: "alias", Card: "{}"}))
@@ -318,7 +315,7 @@ func testReports(t *testing.T, s talk) {
 }
 
 func (s talk) optIn(u store.User, until, at presence.Millis) {
-	succeeds(s.t)(s.Store.(store.Listings).OptIn(s.t.Context(), u.ID, store.OptIn{MeetingChange: presence.MeetingChange{Until: until}, Now: at}))
+	succeeds(s.t)(s.OptIn(s.t.Context(), u.ID, store.OptIn{MeetingChange: presence.MeetingChange{Until: until}, Now: at}))
 }
 
 func (s talk) share(u, with store.User) presence.Share {
@@ -361,12 +358,12 @@ func testTimedMatches(t *testing.T, s talk) {
 
 func testMatchEnd(t *testing.T, s talk) {
 	s.db.SetGreetingRules(greeting.Rules{TimedMatches: true})
-	ctx, known := t.Context(), s.Store.(store.LastKnown)
+	ctx, known := t.Context(), s.Database
 	for name, end := range map[string]func(a, b store.User){
 		"opt-out":      func(a, _ store.User) { s.optIn(a, 0, now) },
 		"late renewal": func(a, _ store.User) { s.optIn(a, now+2*oneDay, now+oneDay) },
 		"expiry": func(a, b store.User) {
-			_, expired, err := s.Store.(store.ShareExpiry).ExpireShare(ctx, a.ID, b.ID, now+oneDay)
+			_, expired, err := s.ExpireShare(ctx, a.ID, b.ID, now+oneDay)
 			returns(t, true)(expired, err)
 		},
 	} {

@@ -11,9 +11,9 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// RunDatabase tests what store.Database adds to store.Store, on one empty database.
+// RunDatabase tests the parts of store.Database that Run omits, on one empty database.
 func RunDatabase(t *testing.T, db store.Database) {
-	s := &fixture{Store: db}
+	s := &fixture{Database: db}
 	for name, run := range map[string]func(*testing.T, *fixture, store.Database){
 		"Leases": testLeases, "NextSession": testNextSession, "ShareExpiry": testShareExpiry, "Subscriptions": testSubscriptions,
 		"LateTransitions": testLateTransitions, "Lookups": testLookups, "Leads": testLeads, "TrackerIDs": testTrackerIDs,
@@ -122,18 +122,6 @@ func testLateTransitions(t *testing.T, s *fixture, db store.Database) {
 func testLookups(t *testing.T, s *fixture, db store.Database) {
 	ctx, a, b := t.Context(), s.user(t), s.user(t)
 	returns(t, []presence.UserID{b.ID, 0, a.ID, b.ID})(db.UserIDs(ctx, []presence.PublicID{b.Public, "nobody", a.Public, b.Public}))
-	relation := func(other presence.PublicID, want presence.Relation) presence.Share {
-		got, share, err := db.Relation(ctx, a.ID, other)
-		returns(t, want)(got, err)
-		return share
-	}
-	relation("nobody", presence.Unrelated)
-	s.do(t, store.Greet, a.ID, b.ID)
-	relation(b.Public, presence.Unrelated)
-	s.do(t, store.Accept, b.ID, a.ID)
-	require.Equal(t, presence.Area, relation(b.Public, presence.Friends).Mode)
-	s.do(t, store.Block, b.ID, a.ID)
-	relation(b.Public, presence.Unrelated)
 }
 
 func testLeads(t *testing.T, s *fixture, db store.Database) {
@@ -142,10 +130,10 @@ func testLeads(t *testing.T, s *fixture, db store.Database) {
 	for _, l := range []store.Lead{{User: id, Saved: 2, State: "first"}, {User: id, Saved: 2, State: state}, {User: id, Saved: 1, State: "late"}} {
 		require.NoError(t, db.SaveLeads(ctx, []store.Lead{l}))
 	}
-	returns(t, state)(db.Lead(ctx, id))
+	l, err := db.Login(ctx, id)
+	returns(t, state)(l.Lead, err)
 	succeeds(t)(db.Erase(ctx, id))
 	require.NoError(t, db.SaveLeads(ctx, []store.Lead{{User: id, Saved: 3, State: state}}))
-	returns(t, "")(db.Lead(ctx, id))
 }
 
 func testTrackerIDs(t *testing.T, s *fixture, db store.Database) {
@@ -166,7 +154,10 @@ func testTrackerIDs(t *testing.T, s *fixture, db store.Database) {
 func testText(t *testing.T, s *fixture, db store.Database) {
 	ctx, u := t.Context(), s.user(t)
 	for text, want := range map[string]string{"a\x00b": "a\uFFFDb", "a\xffb": "a\uFFFDb", `user ?1 $1 '\ 🙂`: `user ?1 $1 '\ 🙂`} {
-		returns(t, presence.Meeting{Until: now, Name: want})(db.SetMeeting(ctx, u.ID, now, &text))
+		shown, err := db.SetCard(ctx, u.ID, presence.CardChange{Name: &text})
+		require.NoError(t, err)
+		stored, err := db.UserByID(ctx, shown.User.ID)
+		returns(t, want)(stored.Card.Name, err)
 	}
 	for _, suffix := range []presence.PublicID{"\x00", "\xff"} {
 		_, err := db.User(ctx, u.Public+suffix)

@@ -25,7 +25,7 @@ var deleteTests = []test{
 }
 
 func testDeleteRange(t *testing.T, s *fixture) {
-	d := s.Store.(store.HistoryDeleter)
+	d := s.Database
 	before, u, after := s.user(t).ID, s.user(t).ID, s.user(t).ID
 	want := map[presence.UserID][]store.HistoryRow{}
 	for _, id := range []presence.UserID{before, u, after} {
@@ -42,7 +42,7 @@ func testDeleteRange(t *testing.T, s *fixture) {
 }
 
 func testDeleteNothing(t *testing.T, s *fixture) {
-	d, u := s.Store.(store.HistoryDeleter), s.user(t).ID
+	d, u := s.Database, s.user(t).ID
 	rows := s.fill(t, u, "d", 10)
 	for _, r := range [][2]presence.Millis{{0, 0}, {now, 0}, {now, now}, {now + 5000, now}, {0, now}, {math.MinInt64, math.MinInt64}} {
 		require.NoError(t, d.DeleteHistory(t.Context(), u, r[0], r[1]))
@@ -54,7 +54,7 @@ func testDeleteNothing(t *testing.T, s *fixture) {
 }
 
 func testDeleteAll(t *testing.T, s *fixture) {
-	d, u := s.Store.(store.HistoryDeleter), s.user(t).ID
+	d, u := s.Database, s.user(t).ID
 	s.fill(t, u, "d", 300)
 	s.append(t, batch(u, "old", plain(1, now-4000*86_400_000)))
 	require.NoError(t, d.DeleteHistory(t.Context(), u, math.MinInt64, math.MaxInt64))
@@ -62,7 +62,7 @@ func testDeleteAll(t *testing.T, s *fixture) {
 }
 
 func testDeleteClockAhead(t *testing.T, s *fixture) {
-	d, u := s.Store.(store.HistoryDeleter), s.user(t).ID
+	d, u := s.Database, s.user(t).ID
 	first, resent := plain(1, now), plain(1, now+500)
 	first.Sent, resent.Sent = now+3_600_000, now+3_600_000
 	s.append(t, batch(u, "d", first))
@@ -78,7 +78,7 @@ func testDeleteClockAhead(t *testing.T, s *fixture) {
 }
 
 func testDeleteWhileAppending(t *testing.T, s *fixture) {
-	d, u := s.Store.(store.HistoryDeleter), s.user(t).ID
+	d, u := s.Database, s.user(t).ID
 	old := s.fill(t, u, "d", repetitions(60))
 	var later []store.HistoryRow
 	for i := range repetitions(30) {
@@ -102,7 +102,7 @@ func testDeleteWhileAppending(t *testing.T, s *fixture) {
 }
 
 func testDeleteCancelled(t *testing.T, s *fixture) {
-	d, u := s.Store.(store.HistoryDeleter), s.user(t).ID
+	d, u := s.Database, s.user(t).ID
 	s.fill(t, u, "d", 10)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -110,7 +110,7 @@ func testDeleteCancelled(t *testing.T, s *fixture) {
 }
 
 func testDeleteTwin(t *testing.T, s *fixture) {
-	d := s.Store.(store.HistoryDeleter)
+	d := s.Database
 	rapid.Check(t, func(t *rapid.T) {
 		users := []presence.UserID{s.user(t).ID, s.user(t).ID}
 		w := twin{}
@@ -128,9 +128,9 @@ func testDeleteTwin(t *testing.T, s *fixture) {
 			from := now + presence.Millis(rapid.IntRange(-21, 20).Draw(t, "from"))
 			to := from + presence.Millis(rapid.IntRange(0, 42).Draw(t, "length"))
 			device, all := rapid.SampledFrom(sent).Draw(t, "batch of the device").Device, true
-			if one, ok := s.Store.(store.DeviceHistoryDeleter); ok && rapid.Bool().Draw(t, "one device") {
+			if rapid.Bool().Draw(t, "one device") {
 				all = false
-				require.NoError(t, one.DeleteDeviceHistory(context.Background(), user, device, from, to))
+				require.NoError(t, s.DeleteDeviceHistory(context.Background(), user, device, from, to))
 			} else {
 				require.NoError(t, d.DeleteHistory(context.Background(), user, from, to))
 			}

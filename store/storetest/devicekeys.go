@@ -21,8 +21,6 @@ func failsWith(t *testing.T, want error) func(any, error) {
 func testDeviceKeys(t *testing.T, s *fixture, db store.Database) {
 	ctx, ann, bob := t.Context(), s.user(t), s.user(t)
 	a, b := *secret("a"), *secret("b")
-	count, err := db.RevocationCount(ctx)
-	require.NoError(t, err)
 	require.NoError(t, db.AddAppKey(ctx, ann.ID, "téléphone", a, now))
 	require.ErrorIs(t, db.AddAppKey(ctx, ann.ID, "téléphone", b, now), store.ErrTaken)
 	require.NoError(t, db.AddAppKey(ctx, bob.ID, "téléphone", b, now))
@@ -35,12 +33,10 @@ func testDeviceKeys(t *testing.T, s *fixture, db store.Database) {
 	require.ErrorIs(t, db.RevokeKey(ctx, ann.ID, "téléphone"), store.ErrNotFound)
 	failsWith(t, store.ErrNotFound)(db.DeviceKey(ctx, a))
 	returns(t, []store.Secret{a})(db.RevokedKeys(ctx, []store.Secret{b, a}))
-	returns(t, count+1)(db.RevocationCount(ctx))
 
 	require.NoError(t, db.AddSignIn(ctx, bob.ID, b, now))
 	succeeds(t)(db.Erase(ctx, bob.ID))
 	returns(t, []store.Secret{b})(db.RevokedKeys(ctx, []store.Secret{b}))
-	returns(t, count+2)(db.RevocationCount(ctx))
 	require.ErrorIs(t, db.AddAppKey(ctx, bob.ID, "late", b, now), store.ErrNotFound)
 	require.ErrorIs(t, db.AddSignIn(ctx, bob.ID, b, now), store.ErrNotFound)
 	require.NoError(t, db.AddSignIn(ctx, ann.ID, b, now), "the erased user's row with this hash is gone")
@@ -84,7 +80,7 @@ func testSignIns(t *testing.T, s *fixture, db store.Database) {
 }
 
 func testDroppedPoints(t *testing.T, s *fixture, db store.Database) {
-	dropped := db.(store.DroppedPoints)
+	dropped := db
 	ctx, ann, bob := t.Context(), s.user(t).ID, s.user(t).ID
 	type byUser = map[presence.UserID][]presence.Drop
 	first := presence.Drop{Device: "téléphone", Count: 2, At: now, Code: "bad_time", Message: "First."}

@@ -32,7 +32,7 @@ func operatorPaths(t *testing.T, db store.Database) map[string]func(ctx context.
 			return false
 		},
 		"list": func(ctx context.Context, a, b store.User) bool {
-			r, err := db.(store.FriendSync).ReplaceFriends(ctx, a.Public, publicIDs(b))
+			r, err := db.ReplaceFriends(ctx, a.Public, publicIDs(b))
 			require.NoError(t, err)
 			return len(r.Skipped) == 1
 		},
@@ -75,7 +75,7 @@ func testRemovalsOfUsersLast(t *testing.T, s *fixture, db store.Database) {
 
 			require.False(t, befriend(ending.Restore(ctx), a, b), "%s, %s", name, path)
 			require.True(t, friends(), "%s, %s", name, path)
-			succeeds(t)(db.(store.FriendSync).ReplaceFriends(ctx, b.Public, nil))
+			succeeds(t)(db.ReplaceFriends(ctx, b.Public, nil))
 			require.False(t, befriend(ctx, a, b), "restoring clears the record: %s, %s", name, path)
 
 			s.do(t, store.Remove, b.ID, a.ID)

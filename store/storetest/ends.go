@@ -17,7 +17,7 @@ var endTests = []test{
 }
 
 // calls makes each call of a store once, about users that exist.
-func calls(ctx context.Context, s store.Store, a, b store.User) map[string]error {
+func calls(ctx context.Context, s store.Database, a, b store.User) map[string]error {
 	errs := map[string]error{}
 	_, _, errs["Ensure"] = s.Ensure(ctx, "new", now)
 	_, errs["User"] = s.User(ctx, a.Public)

@@ -343,7 +343,7 @@ func testMaxFriends(t *testing.T, s *fixture) {
 	ctx := context.Background()
 	full := s.user(t)
 	one := s.user(t)
-	stats, err := s.Store.(store.Importer).ImportFriends(ctx, func(yield func(store.Pair, error) bool) {
+	stats, err := s.ImportFriends(ctx, func(yield func(store.Pair, error) bool) {
 		for friend := one.Public; s.names.Load() < store.MaxFriends && yield(store.Pair{A: full.Public, B: friend}, nil); {
 			friend = s.name()
 		}

@@ -18,7 +18,7 @@ import (
 
 // RunFriendSync tests store.FriendSync and friendship events, on one empty database.
 func RunFriendSync(t *testing.T, db store.Database) {
-	s := &fixture{Store: db}
+	s := &fixture{Database: db}
 	for name, run := range map[string]func(*testing.T, *fixture, store.Database){
 		"Replace": testReplaceFriends, "Skips": testReplaceFriendsSkips, "FullList": testReplaceFullFriendList,
 		"S10_RemovalsOfUsersLast": testRemovalsOfUsersLast, "S11_ErasedIDs": testErasedIDs,
@@ -37,7 +37,7 @@ func publicIDs(users ...store.User) (all []presence.PublicID) {
 
 // testReplaceFriends compares ReplaceFriends with Befriend and Separate, for each state of a pair.
 func testReplaceFriends(t *testing.T, s *fixture, db store.Database) {
-	ctx, lists := ending.Restore(t.Context()), db.(store.FriendSync)
+	ctx, lists := ending.Restore(t.Context()), db
 	for name, prepare := range map[string]func(a, b presence.UserID){
 		"asked":   func(a, b presence.UserID) { s.do(t, store.Request, a, b) },
 		"greeted": func(a, b presence.UserID) { s.do(t, store.Greet, b, a) },
@@ -80,7 +80,7 @@ func testReplaceFriends(t *testing.T, s *fixture, db store.Database) {
 }
 
 func testReplaceFriendsSkips(t *testing.T, s *fixture, db store.Database) {
-	ctx, lists, choices, p := t.Context(), db.(store.FriendSync), db.(store.AlertChoices), s.people(t, 6)
+	ctx, lists, choices, p := t.Context(), db, db, s.people(t, 6)
 	me, stays, leaves, comes, blocker, blocked := p[0], p[1], p[2], p[3], p[4], p[5]
 	s.do(t, store.Befriend, me.ID, stays.ID)
 	s.do(t, store.Befriend, me.ID, leaves.ID)
@@ -115,7 +115,7 @@ func testReplaceFriendsSkips(t *testing.T, s *fixture, db store.Database) {
 }
 
 func testReplaceFullFriendList(t *testing.T, s *fixture, db store.Database) {
-	ctx, lists, me := t.Context(), db.(store.FriendSync), s.user(t)
+	ctx, lists, me := t.Context(), db, s.user(t)
 	var old, fresh []presence.PublicID
 	for range store.MaxFriends {
 		old, fresh = append(old, s.name()), append(fresh, s.name())
@@ -172,7 +172,7 @@ func (s *fixture) friendshipEvents(t *testing.T, webhook int, people []store.Use
 }
 
 func testFriendshipEvents(t *testing.T, s *fixture, db store.Database) {
-	ctx, lists, p := t.Context(), db.(store.FriendSync), s.people(t, 4)
+	ctx, lists, p := t.Context(), db, s.people(t, 4)
 	hooks := []store.Webhook{
 		{Name: "all", Near: true, Alerts: store.FriendshipStarts | store.FriendshipEnds},
 		{Name: "ends", Alerts: store.FriendshipEnds},

@@ -8,34 +8,37 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
 const oneDay presence.Millis = 24 * 3_600_000
 
-var hello = presence.Greeting{Name: "alias", Text: "<b>hello</b>"}
+var (
+	hello   = presence.Greeting{Name: "alias", Text: "<b>hello</b>"}
+	opening = greeting.Opening{Text: hello.Text, Own: greeting.Profile{Name: hello.Name}}
+)
 
 // strangers is a fixture with short forms of store.Greetings.
 type strangers struct {
 	*fixture
-	store.Greetings
 	t *testing.T
 }
 
-func testGreetings(t *testing.T, s *fixture, db store.Database) {
+func testGreetings(t *testing.T, s *fixture, _ store.Database) {
 	for name, run := range map[string]func(*testing.T, strangers){
 		"Alias": testGreetingAlias, "Dropped": testDroppedGreetings, "Limit": testGreetingLimit, "Events": testStrangerEvents, "WebhookHeirs": testWebhookHeirsOfReports,
-		"List": testStrangerBlockList, "Lift": testLiftBlock, "AliasSince": testAliasSince, "Retention": testGreetingRetention,
+		"List": testStrangerBlockList, "Lift": testLiftBlock, "Retention": testGreetingRetention,
 		"Match": testMatchBeginsWithAreas,
 	} {
-		t.Run(name, func(t *testing.T) { run(t, strangers{s, db.(store.Greetings), t}) })
+		t.Run(name, func(t *testing.T) { run(t, strangers{s, t}) })
 	}
 }
 
 // greet reports whether a greeting has become a request.
 func (s strangers) greet(a, b store.User, at presence.Millis) bool {
-	c, err := s.Greet(s.t.Context(), store.Encounter{User: a.ID, Other: b.ID, ID: "s~" + string(b.Public), Now: at}, hello, store.DeliverRequest)
+	c, err := s.SendGreeting(s.t.Context(), store.Encounter{User: a.ID, Other: b.ID, ID: "s~" + string(b.Public), Now: at}, opening, store.DeliverRequest)
 	require.NoError(s.t, err)
 	return c.Pair != nil && c.Pair.Outcome.Requested
 }
@@ -113,7 +116,7 @@ func testDroppedGreetings(t *testing.T, s strangers) {
 		"blocked":   {func(a, b store.User) { s.do(t, store.Block, b.ID, a.ID) }, false},
 		"blocks":    {func(a, b store.User) { s.do(t, store.Block, a.ID, b.ID) }, false},
 		"erased":    {func(_, b store.User) { succeeds(t)(s.Erase(ctx, b.ID)) }, false},
-		"suspended": {func(_, b store.User) { succeeds(t)(s.Store.(store.Administration).Suspend(ctx, b.ID)) }, false},
+		"suspended": {func(_, b store.User) { succeeds(t)(s.Suspend(ctx, b.ID)) }, false},
 		"listed": {func(a, b store.User) {
 			s.shun(b, a, "id")
 			s.do(t, store.Request, b.ID, a.ID)
@@ -137,7 +140,7 @@ func testDroppedGreetings(t *testing.T, s strangers) {
 func testGreetingLimit(t *testing.T, s strangers) {
 	a, b := s.user(t), s.user(t)
 	greet := func(id int, at presence.Millis) error {
-		_, err := s.Greet(t.Context(), store.Encounter{User: a.ID, Other: b.ID, ID: fmt.Sprint(id), Now: at}, hello, store.Delivery(id%3))
+		_, err := s.SendGreeting(t.Context(), store.Encounter{User: a.ID, Other: b.ID, ID: fmt.Sprint(id), Now: at}, opening, store.Delivery(id%3))
 		return err
 	}
 	for id := range 20 { // delivered or not, and although they are one person's
@@ -155,7 +158,7 @@ func testStrangerEvents(t *testing.T, s strangers) {
 	defer func() { require.NoError(t, s.Subscribe(ctx, nil, now)) }()
 	e, report := store.Encounter{User: a.ID, Other: b.ID, ID: "id", Now: now}, store.StrangerEvent{Kind: store.ReportEvents, Reason: "spam", Card: `{"a":1}`}
 	for _, d := range []store.Delivery{store.DeliverNothing, store.DeliverEvent, store.DeliverEvent} {
-		returns(t, store.Change{})(s.Greet(ctx, e, hello, d))
+		returns(t, store.Change{})(s.SendGreeting(ctx, e, opening, d))
 	}
 	require.Empty(t, s.requests(t, b.ID))
 	succeeds(t)(s.BlockStranger(ctx, e, "", &report))
@@ -202,17 +205,6 @@ func testStrangerBlockList(t *testing.T, s strangers) {
 	require.Empty(t, s.list(a))
 }
 
-func testAliasSince(t *testing.T, s strangers) {
-	ctx, id := t.Context(), s.user(t).ID
-	returns(t, "")(s.AliasSince(ctx, id, now))
-	for i, name := range []string{"old", "new", "new"} {
-		o := store.OptIn{MeetingChange: presence.MeetingChange{Until: now + oneDay, Name: &name}, Now: now + presence.Millis(i)}
-		succeeds(t)(s.Store.(store.Listings).OptIn(ctx, id, o))
-	}
-	returns(t, "")(s.AliasSince(ctx, id, now+1))
-	returns(t, "new")(s.AliasSince(ctx, id, now+2))
-}
-
 func testLiftBlock(t *testing.T, s strangers) {
 	ctx, a, twice, named, namedFirst, erased := t.Context(), s.user(t), s.user(t), s.user(t), s.user(t), s.user(t)
 	s.do(t, store.Block, a.ID, namedFirst.ID)
@@ -242,7 +234,7 @@ func testGreetingRetention(t *testing.T, s strangers) {
 	require.True(t, s.greet(pending, me, today-31*oneDay) && s.greet(withdrawn, me, today-31*oneDay) && s.greet(recent, me, today-29*oneDay))
 	s.do(t, store.Remove, withdrawn.ID, me.ID)
 	s.do(t, store.Remove, recent.ID, me.ID)
-	require.NoError(t, s.Store.(store.ChangeLog).TrimChanges(ctx, time.Hour))
+	require.NoError(t, s.TrimChanges(ctx, time.Hour))
 	for from, want := range map[presence.PublicID]string{pending.Public: hello.Text, withdrawn.Public: "", recent.Public: hello.Text} {
 		_, g, _ := s.Greeted(ctx, me.ID, from)
 		require.Equal(t, want, g.Text)
@@ -255,11 +247,11 @@ func (s strangers) befrienders() map[string]func(a, b store.User) {
 	return map[string]func(a, b store.User){
 		"operator": func(a, b store.User) { s.do(t, store.Befriend, a.ID, b.ID) },
 		"list": func(a, b store.User) {
-			succeeds(t)(s.Store.(store.FriendSync).ReplaceFriends(atNow(ctx), a.Public, []presence.PublicID{b.Public}))
+			succeeds(t)(s.ReplaceFriends(atNow(ctx), a.Public, []presence.PublicID{b.Public}))
 		},
 		"import": func(a, b store.User) {
 			one := func(yield func(store.Pair, error) bool) { yield(store.Pair{A: a.Public, B: b.Public}, nil) }
-			succeeds(t)(s.Store.(store.Importer).ImportFriends(ctx, one, now, nil))
+			succeeds(t)(s.ImportFriends(ctx, one, now, nil))
 		},
 		"request by name": func(a, b store.User) {
 			s.do(t, store.Request, a.ID, b.ID)
@@ -273,7 +265,7 @@ func testMatchBeginsWithAreas(t *testing.T, s strangers) {
 		for delivery, want := range map[store.Delivery]presence.Mode{store.DeliverEvent: presence.Area, store.DeliverNothing: presence.Exact} {
 			for first := range 2 {
 				two := []store.User{s.user(t), s.user(t)}
-				succeeds(t)(s.Greet(t.Context(), store.Encounter{User: two[0].ID, Other: two[1].ID, ID: "id", Now: now}, hello, delivery))
+				succeeds(t)(s.SendGreeting(t.Context(), store.Encounter{User: two[0].ID, Other: two[1].ID, ID: "id", Now: now}, opening, delivery))
 				befriend(two[first], two[1-first])
 				f, err := s.Friend(t.Context(), two[0].ID, two[1].ID)
 				require.NoError(t, err, name)

@@ -14,10 +14,7 @@ import (
 
 // The opt-ins are slow, so the other changes queue up behind them and share their transactions.
 func testUnknownError(t *testing.T, s *fixture) {
-	db, ok := s.Store.(store.Listings)
-	if !ok {
-		return
-	}
+	db := s.Database
 	unknown := errors.New("an error that no store knows")
 	var calls []func()
 	for range 8 {

@@ -1,7 +1,6 @@
 package storetest
 
 import (
-	"context"
 	"crypto/rand"
 	"slices"
 	"strings"
@@ -12,10 +11,6 @@ import (
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
-
-type inviteeStore interface {
-	Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) ([]presence.Stay, error)
-}
 
 // party is a private room of olga, who has invited max and kim. A name that begins with "guest~" is a guest's.
 type party struct {
@@ -81,10 +76,7 @@ func (p *party) belongs(u store.User) bool {
 }
 
 func testKickedInvitees(t *testing.T, s *fixture) {
-	db, ok := s.Store.(inviteeStore)
-	if !ok {
-		t.Skip("the store does not know who has invited whom")
-	}
+	db := s.Database
 	for name, c := range map[string]struct{ steps, removed string }{
 		"his guest":                     {"max>guest~tab kim>guest~sam", "guest~tab"},
 		"their invitees":                {"max>ben ben>cy cy>guest~sam kim>dan", "ben cy guest~sam"},

@@ -1,7 +1,6 @@
 package storetest
 
 import (
-	"context"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -11,17 +10,8 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// singleMembers is what a node needs of a store besides store.KeptRooms.
-type singleMembers interface {
-	SomeRoomMembers(ctx context.Context, key presence.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]presence.RoomMember, error)
-	Reseat(ctx context.Context, user presence.UserID, room presence.RoomKey, now presence.Millis) ([]presence.Stay, error)
-}
-
 func (s *fixture) keptRoom(t *testing.T, owner presence.UserID) (store.KeptRooms, presence.RoomKey) {
-	db, ok := s.Store.(store.KeptRooms)
-	if !ok {
-		t.Skip("the store does not implement store.KeptRooms")
-	}
+	db := s.Database
 	r, stay, err := s.CreateRoom(t.Context(), store.NewRoom{ID: "r", Owner: owner, Open: true, Capacity: 9, Until: now + 1000, Keep: true}, now)
 	require.NoError(t, err)
 	require.True(t, r.Keep && stay.Keep)
@@ -68,8 +58,7 @@ func testKeptMessages(t *testing.T, s *fixture) {
 func testKeptPositions(t *testing.T, s *fixture) {
 	ctx, ann, bob := t.Context(), s.user(t).ID, s.user(t).ID
 	db, key := s.keptRoom(t, bob)
-	admin, ok := s.Store.(store.Administration)
-	require.True(t, ok)
+	admin := s.Database
 	must := func(_ any, err error) { require.NoError(t, err) }
 	join := func() uint64 {
 		_, stay, err := s.Join(ctx, "r", ann, nil, now)
@@ -81,17 +70,17 @@ func testKeptPositions(t *testing.T, s *fixture) {
 		all, err := db.RoomMembers(ctx, key, nil, now)
 		require.NoError(t, err)
 		last := all[len(all)-1]
-		if single, ok := s.Store.(singleMembers); ok && last.User == ann {
-			named, err := single.SomeRoomMembers(ctx, key, []presence.UserID{ann}, nil, now)
+		if last.User == ann {
+			named, err := s.SomeRoomMembers(ctx, key, []presence.UserID{ann}, nil, now)
 			require.NoError(t, err)
 			require.Len(t, named, 1)
 			require.Equal(t, []any{last.Stay, last.Curbs, last.Exact == nil}, []any{named[0].Stay, named[0].Curbs, named[0].Exact == nil})
-			forBob, err := single.SomeRoomMembers(ctx, key, nil, []presence.UserID{bob}, now)
+			forBob, err := s.SomeRoomMembers(ctx, key, nil, []presence.UserID{bob}, now)
 			require.NoError(t, err)
 			if last.Curbs[bob] != presence.Exact {
 				require.Len(t, forBob, 2, "the viewer, and the member who shows him less")
 			}
-			absent, err := single.Reseat(ctx, ann, 0, now)
+			absent, err := s.Reseat(ctx, ann, 0, now)
 			require.NoError(t, err)
 			require.Empty(t, absent)
 		}
@@ -112,7 +101,7 @@ func testKeptPositions(t *testing.T, s *fixture) {
 		block(ann, bob),
 		block(bob, ann),
 		func(on bool) {
-			strangers := s.Store.(store.Greetings)
+			strangers := s.Database
 			if on {
 				must(strangers.BlockStranger(ctx, store.Encounter{User: ann, Other: bob, ID: "s~bob", Now: now}, "", nil))
 				return

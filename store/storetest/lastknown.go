@@ -12,7 +12,7 @@ import (
 
 func testHiddenLastKnown(t *testing.T, s *fixture, db store.Database) {
 	const graceEnd = now + 30_000
-	ctx, known := t.Context(), db.(store.LastKnown)
+	ctx, known := t.Context(), db
 	for name, c := range map[string]struct {
 		everyone bool
 		share    presence.Share

@@ -13,10 +13,7 @@ import (
 )
 
 func testListings(t *testing.T, s *fixture) {
-	db, ok := s.Store.(store.Listings)
-	if !ok {
-		return
-	}
+	db := s.Database
 	const tick = presence.Millis(1000)
 	ctx, ann, ben, at := t.Context(), s.user(t).ID, s.user(t).ID, geo.Point{Lat: 1, Lng: 2}
 	pools, _ := db.(interface {
@@ -62,8 +59,6 @@ func testListings(t *testing.T, s *fixture) {
 
 	require.NoError(t, db.SweepListings(ctx, now+5*tick, now+6*tick))
 	require.Equal(t, []string{"", "a!"}, []string{listed(1, now+tick, true), listed(3, now+6*tick, false)})
-	returns(t, false)(db.HasListing(ctx, ben))
 	require.NoError(t, db.SweepListings(ctx, now+9*tick, now+10*tick))
-	returns(t, false)(db.HasListing(ctx, ann))
 	returns(t, presence.Meeting{Lookout: at})(s.Meeting(ctx, ann))
 }

@@ -1,7 +1,6 @@
 package storetest
 
 import (
-	"context"
 	"sync"
 	"testing"
 
@@ -16,7 +15,7 @@ import (
 func testLogins(t *testing.T, s *fixture, db store.Database) {
 	ctx, me := t.Context(), s.user(t)
 	friends := []store.User{s.user(t), s.user(t), s.user(t), s.user(t)}
-	l, err := db.(store.Logins).Login(ctx, me.ID)
+	l, err := db.Login(ctx, me.ID)
 	require.NoError(t, err)
 	require.Equal(t, store.Login{Reading: store.Reading{User: me, AsOf: l.AsOf}}, l)
 
@@ -31,7 +30,7 @@ func testLogins(t *testing.T, s *fixture, db store.Database) {
 		require.NoError(t, db.SavePlace(ctx, me.ID, i, p))
 	}
 	require.NoError(t, db.SaveLeads(ctx, []store.Lead{{User: me.ID, Saved: 1, State: want.Lead}}))
-	want.Meeting, err = db.SetMeeting(ctx, me.ID, now, new("Ann"))
+	want.Meeting, err = db.OptIn(ctx, me.ID, store.OptIn{Until: now, Name: new("Ann")})
 	require.NoError(t, err)
 	want.User, err = db.SetAll(ctx, me.ID, presence.Area, 0, nil)
 	require.NoError(t, err)
@@ -42,52 +41,48 @@ func testLogins(t *testing.T, s *fixture, db store.Database) {
 	for _, f := range friends[:3] {
 		want.Friends = append(want.Friends, s.friend(t, me.ID, f.ID))
 	}
-	returns(t, want)(db.(store.Logins).Login(ctx, me.ID))
+	returns(t, want)(db.Login(ctx, me.ID))
 
-	returns(t, store.Arrival{User: want.User})(db.(store.Arrivals).Arrival(ctx, me.ID))
+	returns(t, store.Arrival{User: want.User})(db.Arrival(ctx, me.ID))
 	s.do(t, store.Request, s.user(t).ID, me.ID)
-	returns(t, store.Arrival{User: want.User, Asked: true})(db.(store.Arrivals).Arrival(ctx, me.ID))
+	returns(t, store.Arrival{User: want.User, Asked: true})(db.Arrival(ctx, me.ID))
 
-	_, err = db.(store.Logins).Login(ctx, friends[3].ID)
+	_, err = db.Login(ctx, friends[3].ID)
 	require.ErrorIs(t, err, store.ErrNotFound)
-	_, _, err = db.(store.WatchlistLogins).LoginWithWatchlist(ctx, friends[3].ID)
+	_, _, err = db.LoginWithWatchlist(ctx, friends[3].ID)
 	require.ErrorIs(t, err, store.ErrNotFound)
 	checkLoginWithWatchlist(t, s, db, want)
 }
 
 // checkLoginWithWatchlist compares the combined read with the separate ones.
 func checkLoginWithWatchlist(t *testing.T, s *fixture, db store.Database, before store.Login) {
-	ctx, me, logins := t.Context(), before.User.ID, db.(store.WatchlistLogins)
+	ctx, me, logins := t.Context(), before.User.ID, db
 	l, w, err := logins.LoginWithWatchlist(ctx, me)
 	require.NoError(t, err)
 	require.Equal(t, before.Friends, l.Friends)
 	require.Nil(t, w)
 
-	_, _, err = db.(store.Geofences).PutGeofence(ctx, me, presence.Geofence{ID: "home", Radius: 100}, &presence.Fence{}, now)
+	_, _, err = db.PutGeofence(ctx, me, presence.Geofence{ID: "home", Radius: 100}, &presence.Fence{}, now)
 	require.NoError(t, err)
-	require.NoError(t, db.(store.AlertChoices).Choose(ctx, me, presence.AlertChoice{Friend: before.Friends[1].Public, Near: true}))
+	require.NoError(t, db.Choose(ctx, me, presence.AlertChoice{Friend: before.Friends[1].Public, Near: true}))
 	newest := s.do(t, store.Befriend, me, s.user(t).ID).A
 	l, w, err = logins.LoginWithWatchlist(ctx, me)
 	require.NoError(t, err)
-	returns(t, l)(db.(store.Logins).Login(ctx, me))
-	returns(t, w)(db.(store.Alerts).Watchlist(ctx, me))
+	returns(t, l)(db.Login(ctx, me))
+	returns(t, w)(db.Watchlist(ctx, me))
 	require.Len(t, w.Fences, 1)
 	require.Len(t, w.Near, 1)
 	require.Equal(t, l.AsOf, w.AsOf)
 	require.Equal(t, revision.Shares(newest.Rev, 0, w.AsOf), w.Widened)
 
-	if db, ok := db.(interface {
-		LoginWithoutNames(context.Context, presence.UserID) (store.Login, *presence.Watchlist, error)
-	}); ok {
-		nameless, watchlist, err := db.LoginWithoutNames(ctx, me)
-		require.NoError(t, err)
-		require.Len(t, nameless.Friends, len(l.Friends))
-		for i := range nameless.Friends {
-			nameless.Friends[i].Public = l.Friends[i].Public
-		}
-		require.Equal(t, l, nameless)
-		require.Equal(t, w, watchlist)
+	nameless, watchlist, err := db.LoginWithoutNames(ctx, me)
+	require.NoError(t, err)
+	require.Len(t, nameless.Friends, len(l.Friends))
+	for i := range nameless.Friends {
+		nameless.Friends[i].Public = l.Friends[i].Public
 	}
+	require.Equal(t, l, nameless)
+	require.Equal(t, w, watchlist)
 }
 
 // A store may send concurrent reads together.

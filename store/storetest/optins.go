@@ -21,7 +21,7 @@ func atNow(ctx context.Context) context.Context {
 
 func (s talk) enter(u store.User, pool string, until, at presence.Millis) {
 	change := presence.MeetingChange{Until: until, Pool: &pool}
-	succeeds(s.t)(s.Store.(store.Listings).OptIn(s.t.Context(), u.ID, store.OptIn{MeetingChange: change, Now: at}))
+	succeeds(s.t)(s.OptIn(s.t.Context(), u.ID, store.OptIn{MeetingChange: change, Now: at}))
 }
 
 // greeter returns a user who has opted in to the pool "fair" for a day, and the user whom she has greeted.
@@ -91,14 +91,14 @@ func testPoolRemoval(t *testing.T, s talk) {
 	}
 	require.NoError(t, s.db.SetPools(ctx, a.ID, "club"))
 	require.Equal(t, matchEnded, s.share(a, b))
-	m, err := s.Store.Meeting(ctx, a.ID)
+	m, err := s.Meeting(ctx, a.ID)
 	returns(t, presence.Millis(0))(m.Until, err)
 }
 
 func testUnnamedPool(t *testing.T, s talk) {
 	optIn := func(u store.User, ofToken presence.Pools, pool *string, at presence.Millis) (string, error) {
 		change := presence.MeetingChange{Until: at + 10, Pool: pool}
-		m, err := s.Store.(store.Listings).OptIn(t.Context(), u.ID, store.OptIn{MeetingChange: change, Now: at, Pools: ofToken})
+		m, err := s.OptIn(t.Context(), u.ID, store.OptIn{MeetingChange: change, Now: at, Pools: ofToken})
 		return m.Pool, err
 	}
 	for _, c := range []struct {

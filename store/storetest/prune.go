@@ -22,7 +22,7 @@ var pruneTests = []test{
 type Partitioned interface{ Partitioned() }
 
 func (s *fixture) partitioned() bool {
-	_, is := s.Store.(Partitioned)
+	_, is := s.Database.(Partitioned)
 	return is
 }
 

@@ -13,20 +13,13 @@ import (
 // PushDatabase is a database with a way to queue messages, which store.Push leaves to other calls.
 type PushDatabase interface {
 	store.Database
-	store.Push
-	store.Administration
 	EnqueuePush(viewers []presence.UserID, about presence.UserID, a *presence.Alert, now presence.Millis) error
-}
-
-type claimsDatabase interface {
-	PushDatabase
-	store.PushClaims
 }
 
 // RunPush tests store.Push and store.PushClaims. Each call of open returns an empty database.
 func RunPush(t *testing.T, open func(*testing.T) PushDatabase) {
 	for name, run := range map[string]func(*pushFixture){
-		"Message": testPushMessage, "Subscriptions": testPushSubscriptions, "Order": testPushOrder, "Turns": testPushTurns,
+		"Message": testPushMessage, "Subscriptions": testPushSubscriptions, "Order": testPushOrder,
 		"Overflow": testPushOverflow, "Withheld": testPushWithheld, "Revocation": testPushRevocation, "Erasure": testPushErasure,
 		"Claims": testPushClaims, "DeadSender": testPushDeadSender,
 		"NewestFirst": testPushNewest, "Shares": testPushShares, "ClaimedOverflow": testPushClaimedOverflow,
@@ -34,9 +27,8 @@ func RunPush(t *testing.T, open func(*testing.T) PushDatabase) {
 		"Endings": testPushEndings, "MatchEnds": testPushMatchEnds, "EarlierRelease": testPushOfEarlierRelease,
 	} {
 		t.Run(name, func(t *testing.T) {
-			db, ok := open(t).(claimsDatabase)
-			require.True(t, ok, "the database lacks store.PushClaims")
-			p := &pushFixture{fixture: &fixture{Store: db}, t: t, db: db}
+			db := open(t)
+			p := &pushFixture{fixture: &fixture{Database: db}, t: t, db: db}
 			p.ann, p.bob = p.user(t), p.user(t)
 			p.do(t, store.Befriend, p.ann.ID, p.bob.ID)
 			run(p)
@@ -48,7 +40,7 @@ func RunPush(t *testing.T, open func(*testing.T) PushDatabase) {
 type pushFixture struct {
 	*fixture
 	t        *testing.T
-	db       claimsDatabase
+	db       PushDatabase
 	ann, bob store.User
 }
 
@@ -70,16 +62,20 @@ func (p *pushFixture) enqueue(to, about store.User, kind presence.AlertKind, ts 
 	require.NoError(p.t, p.db.EnqueuePush([]presence.UserID{to.ID}, about.ID, &presence.Alert{Kind: kind, User: about.Public, TS: ts}, now))
 }
 
+// due returns the first message of each queue that is due. Its claims end at once.
 func (p *pushFixture) due(sos bool, at presence.Millis) []store.PushMessage {
 	p.t.Helper()
-	due, err := p.db.DuePush(p.t.Context(), store.PushQuery{SOS: sos, Now: at, PerService: 100, Limit: 100})
+	c := pushClaim(store.PushSender{Sender: sender1.Sender, SOS: sos}, at, 100)
+	c.Until = 0
+	due, err := p.db.ClaimPush(p.t.Context(), c)
 	require.NoError(p.t, err)
 	return due
 }
 
-func (p *pushFixture) record(outcomes ...store.PushOutcome) {
+// record stores the outcome of a message that due has returned for the subscription "a".
+func (p *pushFixture) record(o store.PushOutcome) {
 	p.t.Helper()
-	require.NoError(p.t, p.db.SettlePush(p.t.Context(), outcomes))
+	succeeds(p.t)(p.db.FinishPush(p.t.Context(), sender1, map[string]store.PushOutcome{"a": o}))
 }
 
 // drain deletes all due messages of one kind of queue, and returns them as "SUBSCRIPTION:TS".
@@ -150,27 +146,6 @@ func testPushOrder(p *pushFixture) {
 	require.Equal(t, []string{"a:9"}, p.drain(false))
 }
 
-func testPushTurns(p *pushFixture) {
-	for _, id := range []string{"a1", "a2", "a3", "a4"} {
-		p.subscribe(p.ann, id, "", now)
-	}
-	p.subscribe(p.bob, "b1", "", now)
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 1)
-	p.enqueue(p.bob, p.ann, presence.NearAlert, 1)
-	services := func(limit int) (all string) {
-		due, err := p.db.DuePush(p.t.Context(), store.PushQuery{Now: now, PerService: 3, Limit: limit})
-		require.NoError(p.t, err)
-		for _, m := range due {
-			all += m.To.Service
-		}
-		return all
-	}
-	require.Equal(p.t, "abaa", services(10))
-	require.Equal(p.t, "ab", services(2))
-	p.record(store.PushOutcome{Message: p.due(false, now)[1].ID, RetryAt: now})
-	require.Equal(p.t, "aaab", services(10), "retries come last")
-}
-
 func testPushOverflow(p *pushFixture) {
 	t, cy := p.t, p.user(p.t)
 	p.subscribe(p.ann, "a", "", now)
@@ -234,7 +209,7 @@ func testPushRevocation(p *pushFixture) {
 	p.enqueue(p.ann, p.bob, presence.NearAlert, 2)
 	require.ElementsMatch(t, []string{"phone:1", "token:1", "phone:2", "token:2"}, p.drain(false))
 
-	succeeds(t)(p.db.Disconnect(ctx, p.ann.ID, now))
+	succeeds(t)(p.disconnect(t, p.ann.ID))
 	p.enqueue(p.ann, p.bob, presence.NearAlert, 3)
 	p.enqueue(p.bob, p.ann, presence.NearAlert, 3)
 	require.Equal(t, []string{"bob:3"}, p.drain(false))

@@ -223,12 +223,14 @@ func testPushConcurrent(p *pushFixture) {
 		}
 	}
 	require.Eventually(t, func() bool {
-		due, err := p.db.DuePush(ctx, store.PushQuery{Now: now, PerService: 1, Limit: 1})
-		return err == nil && len(due) == 0
+		mu.Lock()
+		defer mu.Unlock()
+		return !slices.ContainsFunc(slices.Collect(maps.Keys(want)), func(id string) bool { return len(sent[id]) < rounds })
 	}, time.Minute, 10*time.Millisecond)
 	stop.Store(true)
 	all.Wait()
 	require.Equal(t, want, sent, "each message is sent once, in order")
+	require.Empty(t, p.drain(false))
 }
 
 // send claims messages until stop is set. The first attempt at every third message fails.

@@ -126,7 +126,7 @@ func (p *pushFixture) endings() map[string]pushEnding {
 		"his block":             {func() { p.do(t, store.Block, p.bob.ID, p.ann.ID) }, ""},
 		"her block":             {func() { p.do(t, store.Block, p.ann.ID, p.bob.ID) }, ""},
 		"suspension":            {func() { succeeds(t)(p.db.Suspend(ctx, p.bob.ID)) }, ""},
-		"disconnect":            {func() { succeeds(t)(p.db.Disconnect(ctx, p.bob.ID, now)) }, all},
+		"disconnect":            {func() { succeeds(t)(p.disconnect(t, p.bob.ID)) }, all},
 		"erasure":               {func() { succeeds(t)(p.db.Erase(ctx, p.bob.ID)) }, ""},
 		"deleted place":         {deletePlace, "near battery " + always},
 		"deleted history":       {deleteHistory(now + oneDay), "near battery " + always},
@@ -191,7 +191,7 @@ func testPushOfEarlierRelease(p *pushFixture) {
 
 // The end of a match's share is a hide, although it renews the revision of the friendship.
 func testPushMatchEnds(p *pushFixture) {
-	s := talk{strangers{p.fixture, p.db.(store.Greetings), p.t}, p.db.(conversationStore)}
+	s := talk{strangers{p.fixture, p.t}, p.db.(conversationStore)}
 	s.db.SetGreetingRules(greeting.Rules{TimedMatches: true})
 	for _, c := range []struct {
 		optOut bool

@@ -32,7 +32,7 @@ func testReportsMerge(t *testing.T, s talk) {
 	// Each greeting to a blocked person is dropped, but its text is on the sender's list.
 	greet := func(i int, at presence.Millis) {
 		o := greeting.Opening{Text: fmt.Sprint(i)}
-		succeeds(t)(s.db.SendGreeting(ctx, store.Encounter{User: a.ID, Other: b.ID, ID: fmt.Sprint("day", i), Now: at}, o, store.DeliverRequest))
+		succeeds(t)(s.SendGreeting(ctx, store.Encounter{User: a.ID, Other: b.ID, ID: fmt.Sprint("day", i), Now: at}, o, store.DeliverRequest))
 		if len(want.Messages) < 100 {
 			want.Messages = append(want.Messages, greeting.ReportedMessage{From: a.Public, Text: o.Text, TS: at})
 		}

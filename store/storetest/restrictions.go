@@ -16,7 +16,7 @@ type restrictionEnds interface {
 }
 
 func testRestrictionEnds(t *testing.T, s *fixture) {
-	db, ok := s.Store.(restrictionEnds)
+	db, ok := s.Database.(restrictionEnds)
 	if !ok {
 		t.Skip("the store does not record the ends of restrictions")
 	}
@@ -54,7 +54,7 @@ type sides interface {
 }
 
 func testSidesOf(t *testing.T, s *fixture) {
-	db, ok := s.Store.(sides)
+	db, ok := s.Database.(sides)
 	if !ok {
 		t.Skip("the store has no places")
 	}

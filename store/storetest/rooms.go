@@ -125,10 +125,7 @@ func testInvites(t *testing.T, s *fixture) {
 }
 
 func testRevokeInvites(t *testing.T, s *fixture) {
-	revoker, ok := s.Store.(store.InviteRevoker)
-	if !ok {
-		t.Skip("the store cannot revoke invites")
-	}
+	revoker := s.Database
 	ctx := t.Context()
 	ann, bob, eve := s.user(t), s.user(t), s.user(t)
 	join := func(room presence.RoomID, user presence.UserID, invite *store.Secret) error {

@@ -29,22 +29,22 @@ var (
 
 // Run tests the stores that open gives: each call a new, empty one, which open
 // closes at the end of t.
-func Run(t *testing.T, open func(t *testing.T) store.Store) {
+func Run(t *testing.T, open func(t *testing.T) store.Database) {
 	runGroups(t, open, generalGroups)
 	runGroups(t, open, historyGroups)
 }
 
 // RunHistory is the part of Run that concerns history, for other settings of a
 // store that Run has tested.
-func RunHistory(t *testing.T, open func(t *testing.T) store.Store) {
+func RunHistory(t *testing.T, open func(t *testing.T) store.Database) {
 	runGroups(t, open, historyGroups)
 }
 
-func runGroups(t *testing.T, open func(t *testing.T) store.Store, groups []group) {
+func runGroups(t *testing.T, open func(t *testing.T) store.Database, groups []group) {
 	for _, g := range groups {
 		t.Run(g.name, func(t *testing.T) {
 			for _, test := range g.tests {
-				t.Run(test.name, func(t *testing.T) { test.run(t, (&fixture{Store: open(t)}).aged(t)) })
+				t.Run(test.name, func(t *testing.T) { test.run(t, (&fixture{Database: open(t)}).aged(t)) })
 			}
 		})
 	}
@@ -57,7 +57,7 @@ type test struct {
 
 // fixture is a store with short forms of what tests do all the time.
 type fixture struct {
-	store.Store
+	store.Database
 	names atomic.Int64
 
 	aging sync.Mutex
@@ -71,7 +71,7 @@ type aging interface {
 
 // aged gives the store an age that depends on the name of t and on KITH_SEED.
 func (s *fixture) aged(t *testing.T) *fixture {
-	if db, ok := s.Store.(aging); ok {
+	if db, ok := s.Database.(aging); ok {
 		seed := crc32.ChecksumIEEE([]byte(t.Name() + os.Getenv("KITH_SEED")))
 		s.age = revtest.Begin(uint64(seed), func(n uint64) uint64 { return db.SkipRevisions(t, n) })
 	}

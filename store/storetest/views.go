@@ -11,7 +11,7 @@ import (
 )
 
 func testStoredViews(t *testing.T, s *fixture, db store.Database) {
-	views := db.(store.StoredViews)
+	views := db
 	ctx, a, b, c := t.Context(), s.user(t).ID, s.user(t).ID, s.user(t).ID
 	type ids = []presence.UserID
 	require.NoError(t, db.Subscribe(ctx, []store.Webhook{both}, now))

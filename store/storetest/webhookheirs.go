@@ -18,7 +18,7 @@ func signedWith(name string, secrets ...string) store.Webhook {
 func (s *fixture) queueOfEachType(t *testing.T, db store.Database) {
 	p := s.people(t, 2)
 	s.publish(t, p, 100, "0+1", "0-1")
-	succeeds(t)(db.(store.Alerts).SetSOS(t.Context(), &presence.Observation{User: p[0].ID, On: true}, store.AlertRules{Now: now, MaxWaiting: 100}))
+	succeeds(t)(db.SetSOS(t.Context(), &presence.Observation{User: p[0].ID, On: true}, store.AlertRules{Now: now, MaxWaiting: 100}))
 	s.do(t, store.Request, p[0].ID, p[1].ID)
 	s.do(t, store.Accept, p[1].ID, p[0].ID)
 	s.do(t, store.Remove, p[0].ID, p[1].ID)
@@ -144,7 +144,7 @@ func testWebhookHeirsOfReports(t *testing.T, s strangers) {
 	require.NoError(t, s.Subscribe(ctx, []store.Webhook{{Name: "typo", Secrets: []string{"s"}, Alerts: store.GreetingEvents | store.ReportEvents}}, now))
 	defer func() { require.NoError(t, s.Subscribe(ctx, nil, now)) }()
 	e, report := store.Encounter{User: a.ID, Other: b.ID, ID: "id", Now: now}, store.StrangerEvent{Kind: store.ReportEvents, Reason: "spam"}
-	succeeds(t)(s.Greet(ctx, e, hello, store.DeliverEvent))
+	succeeds(t)(s.SendGreeting(ctx, e, opening, store.DeliverEvent))
 	succeeds(t)(s.BlockStranger(ctx, e, "", &report))
 	require.NoError(t, s.Subscribe(ctx, []store.Webhook{{Name: "corrected", Secrets: []string{"s"}, Alerts: store.ReportEvents}}, now))
 	events, waiting, err := s.Waiting(ctx, 0, 10)

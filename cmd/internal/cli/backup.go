@@ -117,7 +117,7 @@ func (cmd *restoreCommand) replace(c *console, database, file, name string) erro
 	var report sqlite.RestoreReport
 	var ended ending.Report
 	err := copyDatabase(c, file, database, func(ctx context.Context, from, to string) (err error) {
-		report, err = sqlite.RestoreWith(ending.WithReport(ctx, &ended), from, to, o)
+		report, err = sqlite.Restore(ending.WithReport(ctx, &ended), from, to, o)
 		return err
 	})
 	if err == nil {

@@ -154,14 +154,8 @@ func (cmd *importFriendsCommand) check(c *console, in io.Reader, size int64) (ch
 	return file, fault
 }
 
-// importStore is what the imports need of a database.
-type importStore interface {
-	store.Database
-	store.Administration
-}
-
 // openForImport opens the database and prints which one it is.
-func openForImport(ctx context.Context, c *console, cfg *config.Config) (importStore, error) {
+func openForImport(ctx context.Context, c *console, cfg *config.Config) (store.Database, error) {
 	name := "PostgreSQL at store.url"
 	if !cfg.Store.Postgres() {
 		name = node.DatabaseFile(cfg)
@@ -169,16 +163,12 @@ func openForImport(ctx context.Context, c *console, cfg *config.Config) (importS
 			name += " (new)"
 		}
 	}
-	opened, err := openDatabase(ctx, cfg, toWrite)
+	db, err := openDatabase(ctx, cfg, toWrite)
 	if errors.Is(err, sqlite.ErrLocked) {
 		return nil, fmt.Errorf("another process uses %s; stop the server for the import, and start it again afterwards", name)
 	}
 	if err != nil {
 		return nil, err
-	}
-	db, ok := opened.(importStore)
-	if !ok {
-		return nil, errors.Join(fmt.Errorf("%s does not support imports", name), opened.Close())
 	}
 	fmt.Fprintln(c.out, "database", name)
 	return db, nil

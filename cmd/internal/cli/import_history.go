@@ -127,7 +127,7 @@ func printTotals(c *console, s *trackfile.Summary, copies int) {
 }
 
 // userForImport creates the user if necessary.
-func userForImport(ctx context.Context, c *console, db importStore, user presence.PublicID) (presence.UserID, error) {
+func userForImport(ctx context.Context, c *console, db store.Database, user presence.PublicID) (presence.UserID, error) {
 	u, err := db.User(ctx, user)
 	switch {
 	case !errors.Is(err, store.ErrNotFound):

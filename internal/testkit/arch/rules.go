@@ -96,7 +96,7 @@ var Folders = []Folder{
 		May: []string{"presence", "registry", "geo", "internal/domain/followlink", "internal/standin/network", "internal/sys/rawio", "internal/rendezvous", "internal/sys/resolve", "internal/work/task", "internal/work/together"}, Test: []string{"registry/registrytest"},
 	},
 
-	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/work/task"}},
+	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/domain/greeting", "internal/work/task"}},
 	{
 		Path: "store/internal/sqlstore", Job: "the SQL that both databases share",
 		May: []string{"store", "presence", "geo", "internal/domain/consent", "internal/domain/credential", "internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/domain/notify", "internal/domain/revision", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/storedactor", "internal/work/task", "internal/domain/trackerhome", "internal/domain/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},

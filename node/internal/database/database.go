@@ -33,59 +33,33 @@ import (
 	"github.com/kith-nearby/kith/store/sqlite"
 )
 
-// DB is every interface of package store that both databases implement. Add a new interface
-// here, so that its users need no type assertion and the compiler checks both databases.
+// DB is store.Database with the interfaces that a node's services declare. Add a new one here,
+// so that its users need no type assertion and the compiler checks both databases.
 type DB interface {
 	store.Database
-	store.Administration
 	actoradmin.Store
-	store.AlertChoices
-	store.AlertDefaults
-	store.Alerts
 	alerts.ArrivalStore
-	store.Arrivals
-	store.ChangeLog
 	DeletedFixes
-	store.DeviceHistoryDeleter
-	store.DroppedPoints
 	durablestore.Store
-	store.Geofences
-	store.HistoryDeleter
-	store.FriendPlaces
-	store.FriendSync
-	store.InviteRevoker
 	greetings.Store
 	greetings.ReportStore
 	invites.Store
-	store.KeptRooms
 	lastknown.Store
 	links.Store
 	listings.Store
-	store.Logins
-	store.WatchlistLogins
-	store.PendingCrossings
-	store.PlaceOffers
 	push.Store
 	app.RoomStore
-	store.SOSCalls
-	store.SessionReader
-	store.StoredViews
 	trackerhome.Store
 	ports.TrackerRegions
 
 	ArrivalOf(ctx context.Context, public presence.PublicID) (store.Arrival, error)
-	SomeRoomMembers(ctx context.Context, key presence.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]presence.RoomMember, error)
 	PublicIDs(ctx context.Context, users []presence.UserID) ([]presence.PublicID, error)
 	LastRestrictionEnd(ctx context.Context, user presence.UserID, now presence.Millis) (presence.Millis, error)
 	RestrictionEnds(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) (map[presence.PublicID]presence.Millis, error)
-	FindRequest(ctx context.Context, user presence.UserID, id string) (presence.UserID, error)
-	Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) ([]presence.Stay, error)
 	SetGreetingRules(greeting.Rules)
-	SharedMatches(ctx context.Context, user presence.UserID) ([]presence.PublicID, error)
 	SidesOf(ctx context.Context, users []presence.PublicID) ([]store.Visit, error)
 	SOSSenders(ctx context.Context) ([]presence.UserID, error)
 	SOSUntried(ctx context.Context, user presence.UserID) (bool, error)
-	Reseat(ctx context.Context, user presence.UserID, room presence.RoomKey, now presence.Millis) ([]presence.Stay, error)
 }
 
 var (

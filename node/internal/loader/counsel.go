@@ -11,23 +11,9 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// RoomStore reads and changes single members of a room. Both databases implement it.
-type RoomStore interface {
-	SomeRoomMembers(ctx context.Context, key presence.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]presence.RoomMember, error)
-	Reseat(ctx context.Context, user presence.UserID, room presence.RoomKey, now presence.Millis) ([]presence.Stay, error)
-}
-
-// counselStore has a name because the compiler spells out an unnamed interface, with all its
-// methods, in the symbol of each method's wrapper.
-type counselStore interface {
-	store.Database
-	store.KeptRooms
-	RoomStore
-}
-
 // Counsel implements host.Counsel over the store.
 type Counsel struct {
-	Store counselStore
+	Store store.Database
 	Now   func() time.Time
 	Flush func(context.Context) error // writes this node's queued positions of kept rooms
 	Sync  func(context.Context) error // delivers the committed changes to this node's actors

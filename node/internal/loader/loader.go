@@ -14,7 +14,7 @@ import (
 
 // Loader implements host.Loader over a store.
 type Loader struct {
-	Store store.Store
+	Store store.Database
 	// Of who meets strangers; 0 = nobody does.
 	CellsPerDay int
 	Now         func() time.Time
@@ -22,22 +22,15 @@ type Loader struct {
 
 // LoadFriends reads the friendships of a user, and the settings.
 func (l Loader) LoadFriends(ctx context.Context, id presence.UserID) *actors.FriendsLoaded {
-	return l.loadFriends(ctx, id, l.login)
+	return l.loadFriends(ctx, id, l.Store.LoginWithWatchlist)
 }
 
 // Local is the Loader of a node without a location cache, which needs no public ids to find friends.
 type Local struct{ Loader }
 
-type namelessLogins interface {
-	LoginWithoutNames(context.Context, presence.UserID) (store.Login, *presence.Watchlist, error)
-}
-
 // LoadFriends is like that of Loader, but may leave Friendship.Public empty.
 func (l Local) LoadFriends(ctx context.Context, id presence.UserID) *actors.FriendsLoaded {
-	if db, ok := l.Store.(namelessLogins); ok {
-		return l.loadFriends(ctx, id, db.LoginWithoutNames)
-	}
-	return l.Loader.LoadFriends(ctx, id)
+	return l.loadFriends(ctx, id, l.Store.LoginWithoutNames)
 }
 
 type loginRead func(context.Context, presence.UserID) (store.Login, *presence.Watchlist, error)
@@ -57,46 +50,12 @@ func (l Loader) loadFriends(ctx context.Context, id presence.UserID, read loginR
 	if l.CellsPerDay > 0 {
 		loaded.Meeting = r.Meeting
 	}
-	if _, ok := l.Store.(store.Leads); ok {
-		loaded.Lead = leads.Load(ctx, l.Store, id, r.Lead)
-		// The record of a single device is not refreshed, and a late fix must not replace a later one.
-		if lead := loaded.Lead; len(lead.Devices) == 1 && lead.Horizon != 0 {
-			lead.Horizon = max(lead.Horizon, r.Seen-r.Seen%1000)
-		}
+	loaded.Lead = leads.Load(ctx, l.Store, id, r.Lead)
+	// The record of a single device is not refreshed, and a late fix must not replace a later one.
+	if lead := loaded.Lead; len(lead.Devices) == 1 && lead.Horizon != 0 {
+		lead.Horizon = max(lead.Horizon, r.Seen-r.Seen%1000)
 	}
 	return loaded
-}
-
-func (l Loader) login(ctx context.Context, id presence.UserID) (r store.Login, w *presence.Watchlist, err error) {
-	switch db := l.Store.(type) {
-	case store.WatchlistLogins:
-		return db.LoginWithWatchlist(ctx, id)
-	case store.Logins:
-		r, err = db.Login(ctx, id)
-	default:
-		r, err = separateReads{db}.Login(ctx, id)
-	}
-	if db, ok := l.Store.(store.Alerts); ok && err == nil && r.HasWatchlist {
-		w, err = db.Watchlist(ctx, id)
-	}
-	return r, w, err
-}
-
-// separateReads implements store.Logins for a store that does not.
-type separateReads struct{ store.Store }
-
-func (s separateReads) Login(ctx context.Context, id presence.UserID) (l store.Login, err error) {
-	if l.Reading, err = s.Friends(ctx, id); err != nil {
-		return l, err
-	}
-	if l.Places, err = s.Places(ctx, id); err != nil {
-		return l, err
-	}
-	l.Meeting, err = s.Meeting(ctx, id)
-	if leads, ok := s.Store.(store.Leads); ok && err == nil {
-		l.Lead, err = leads.Lead(ctx, id)
-	}
-	return l, err
 }
 
 // loadGuest reads a guest of a room, who has no friends.
@@ -129,13 +88,7 @@ func (l Loader) Remember(ctx context.Context, id presence.UserID, r *actors.Reme
 func (l Loader) Permit(ctx context.Context, id presence.UserID, p *actors.Permitting) *actors.Permitted {
 	day := int(l.Now().Unix() / 86_400)
 	look := store.Look{User: id, From: p.From, Sure: p.Sure, Day: day, Most: l.CellsPerDay}
-	var v store.Vantage
-	var err error
-	if db, ok := l.Store.(store.Listings); ok {
-		v, err = db.LookAt(ctx, look, p.Tick)
-	} else {
-		v.From, v.OK, err = l.Store.LookFrom(ctx, look)
-	}
+	v, err := l.Store.LookAt(ctx, look, p.Tick)
 	if err != nil {
 		return &actors.Permitted{Err: err}
 	}

@@ -33,9 +33,6 @@ func TestLoader(t *testing.T) {
 	require.False(t, friends.Gone)
 	require.Len(t, friends.Friends, 1)
 	require.Equal(t, friends.AsOf, friends.Friends[0].Rev)
-	plain := Loader{Store: struct{ store.Store }{db}} // without store.Logins and store.Leads
-	friends.Lead = nil
-	require.Equal(t, friends, plain.LoadFriends(t.Context(), ids["alice"]))
 	was := l.LoadFriend(t.Context(), ids["alice"], ids["bob"])
 	require.True(t, was.Friends)
 	do(store.Remove)

@@ -171,11 +171,13 @@ func (w *alertWorld) pushed() map[presence.UserID][]presence.Alert {
 	all := map[presence.UserID][]presence.Alert{}
 	for _, sos := range []bool{false, true} {
 		for more := true; more; {
-			due, err := w.db.DuePush(w.t.Context(), store.PushQuery{SOS: sos, Now: w.now(), PerService: 100, Limit: 100})
+			by := store.PushSender{Sender: 1, SOS: sos}
+			due, err := w.db.ClaimPush(w.t.Context(), store.PushClaim{PushSender: by, Now: w.now(), PerService: 100, Limit: 100})
 			require.NoError(w.t, err)
 			for _, m := range due {
 				all[m.To.User] = append(all[m.To.User], *m.Alert)
-				require.NoError(w.t, w.db.SettlePush(w.t.Context(), []store.PushOutcome{{Message: m.ID}}))
+				_, err := w.db.FinishPush(w.t.Context(), by, map[string]store.PushOutcome{m.To.ID: {Message: m.ID}})
+				require.NoError(w.t, err)
 			}
 			more = len(due) > 0
 		}

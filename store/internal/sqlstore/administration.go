@@ -102,12 +102,6 @@ func (db *DB) Unsuspend(ctx context.Context, id presence.UserID) error {
 	})
 }
 
-// Disconnect implements store.Administration.
-func (db *DB) Disconnect(ctx context.Context, id presence.UserID, notBefore presence.Millis) (store.Lockout, error) {
-	l, _, err := db.RevokeAll(ctx, id, notBefore, nil)
-	return l, err
-}
-
 // RevokeAll implements store.Administration. The schema deletes the invites and subscriptions of each
 // key with it, and the user's room invites at a lockout.
 func (db *DB) RevokeAll(ctx context.Context, id presence.UserID, notBefore presence.Millis, spare *store.Secret) (l store.Lockout, revoked []presence.DeviceID, err error) {

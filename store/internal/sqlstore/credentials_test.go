@@ -32,7 +32,7 @@ func (u chooser) credentials() (token, browser, app context.Context) {
 
 func TestCredential_IsCheckedByEachChange(t *testing.T) {
 	onBoth(t, func(t *testing.T, c *cleanup) {
-		ctx, admin := t.Context(), c.db.(store.Administration)
+		ctx, admin := t.Context(), c.db
 		for name, e := range map[string]struct {
 			ends [3]bool // the token, the browser key and the app key
 			do   func(presence.UserID)
@@ -44,7 +44,7 @@ func TestCredential_IsCheckedByEachChange(t *testing.T) {
 				c.ok(admin.RevokeAll(ctx, id, 1, &tokenHash))
 				c.exec(fmt.Sprint(`UPDATE "user" SET not_before = 2, lockouts = lockouts + 1 WHERE id = `, uint64(id)))
 			}},
-			"disconnect": {[3]bool{true, true, true}, func(id presence.UserID) { c.ok(admin.Disconnect(ctx, id, 1)) }},
+			"disconnect": {[3]bool{true, true, true}, func(id presence.UserID) { c.ok(admin.RevokeAll(ctx, id, 1, nil)) }},
 			"suspension": {[3]bool{true, true, true}, func(id presence.UserID) { c.ok(admin.Suspend(ctx, id)) }},
 			"erasure":    {[3]bool{true, true, true}, func(id presence.UserID) { c.ok(c.db.Erase(ctx, id)) }},
 		} {
@@ -60,7 +60,7 @@ func TestCredential_IsCheckedByEachChange(t *testing.T) {
 				for choice, p := range protections {
 					require.ErrorIs(t, p.set(caller, u, false), credential.ErrEnded, "%s, %s, %d", name, choice, i)
 				}
-				require.ErrorIs(t, errorOf(c.db.(store.FriendSync).EraseSelf(caller, u.me, 1)), credential.ErrEnded, name)
+				require.ErrorIs(t, errorOf(c.db.EraseSelf(caller, u.me, 1)), credential.ErrEnded, name)
 			}
 		}
 	})
@@ -80,11 +80,26 @@ func TestCredential_NothingOutlastsAConcurrentRevocation(t *testing.T) {
 				})
 				all.Go(func() { assert.NoError(t, errorOf(c.db.SetAll(t.Context(), u.friend, presence.None, 0, nil))) })
 				if i == 2*round {
-					all.Go(func() { assert.NoError(t, errorOf(c.db.(store.Administration).Disconnect(t.Context(), u.me, 1))) })
+					all.Go(func() {
+						_, _, err := c.db.RevokeAll(t.Context(), u.me, 1, nil)
+						assert.NoError(t, err)
+					})
 				}
 			}
 			all.Wait()
 			require.Zero(t, c.count("invite"), "round %d", round)
 		}
+	})
+}
+
+func TestRevocations_AreCounted(t *testing.T) {
+	onBoth(t, func(t *testing.T, c *cleanup) {
+		ctx, ann := t.Context(), c.newUser("ann")
+		c.ok(c.db.AddAppKey(ctx, ann, "phone", store.Secret{1}, 1))
+		c.ok(c.db.AddAppKey(ctx, ann, "watch", store.Secret{2}, 1))
+		c.ok(c.db.RevokeKey(ctx, ann, "phone"))
+		require.Equal(t, 1, c.count("counter WHERE name = 'revocations' AND value = 1"))
+		c.ok(c.db.Erase(ctx, ann))
+		require.Equal(t, 1, c.count("counter WHERE name = 'revocations' AND value = 2"))
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// countRevocation serves nodes that predate the change log, to which a trigger adds deleted keys.
+// countRevocation lets a restore of SQLite tell whether a database continues a backup.
 const countRevocation = "UPDATE counter SET value = value + 1 WHERE name = 'revocations'"
 
 func hexHash(s store.Secret) string { return hex.EncodeToString(s[:]) }
@@ -83,14 +83,6 @@ func (db *DB) RevokeKey(ctx context.Context, user presence.UserID, device presen
 		_, err := tx.ExecContext(ctx, countRevocation)
 		return err
 	})
-}
-
-// RevocationCount implements store.Revocations.
-func (db *DB) RevocationCount(ctx context.Context) (n int64, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return tx.QueryRowContext(ctx, "SELECT value FROM counter WHERE name = 'revocations'").Scan(&n)
-	})
-	return n, err
 }
 
 // RevokedKeys implements store.Revocations.

@@ -45,7 +45,7 @@ func TestRoomInvites_OfAnEarlierReleaseEndWithAnyMember(t *testing.T) {
 			func(id presence.UserID) {
 				c.exec(fmt.Sprint(`UPDATE "user" SET lockouts = lockouts + 1 WHERE id = `, uint64(id)))
 			},
-			func(id presence.UserID) { c.ok(c.db.(store.Administration).RevokeAll(ctx, id, 1, nil)) },
+			func(id presence.UserID) { c.ok(c.db.RevokeAll(ctx, id, 1, nil)) },
 			func(id presence.UserID) { c.ok(c.db.Erase(ctx, id)) },
 		} {
 			name := fmt.Sprint("n", i)
@@ -79,7 +79,7 @@ func TestFinishRestore_EndsWhatMayHaveEnded(t *testing.T) {
 		c.ok(c.db.Invite(ctx, "r", ann, store.Invite{}, now))
 		c.ok(c.db.GuestComes(ctx, store.NewGuest{Public: "guest~a"}, now))
 		c.ok(c.db.AddSignIn(ctx, ann, store.Secret{}, now+9))
-		c.ok(c.db.(store.Push).AddPushSubscription(ctx, store.PushSubscription{ID: "a", User: ann}, now))
+		c.ok(c.db.AddPushSubscription(ctx, store.PushSubscription{ID: "a", User: ann}, now))
 		c.exec("INSERT INTO unclaimed VALUES (1)")
 
 		report, err := db.FinishRestore(ctx, now)

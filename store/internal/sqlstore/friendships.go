@@ -140,19 +140,3 @@ func (db *DB) Requests(ctx context.Context, id presence.UserID, limit int) ([]st
 	}
 	return all, err
 }
-
-// Relation implements store.RelationReader.
-func (db *DB) Relation(ctx context.Context, id presence.UserID, other presence.PublicID) (r presence.Relation, mine presence.Share, err error) {
-	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
-		them, err := byPublic(ctx, tx, other)
-		if err != nil && !errors.Is(err, store.ErrNotFound) {
-			return err
-		}
-		p := pair{a: store.UserRef{ID: id}, b: them.Ref()}
-		err = p.read().run(ctx, tx)
-		r, _ = p.relations()
-		mine = p.mine
-		return err
-	})
-	return r, mine, err
-}

@@ -63,12 +63,7 @@ func greetedEitherWay(a, b string) string {
 // modeAt is presence.Share.At for the time ?3.
 const modeAt = "CASE WHEN until <> 0 AND until <= ?3 THEN then_mode ELSE mode END"
 
-// Greet implements store.Greetings.
-func (db *DB) Greet(ctx context.Context, e store.Encounter, g presence.Greeting, d store.Delivery) (store.Change, error) {
-	return db.SendGreeting(ctx, e, greeting.Opening{Text: g.Text, Own: greeting.Profile{Name: g.Name}}, d)
-}
-
-// SendGreeting is Greet with the cards. It lists the greeting for the sender, delivered or not.
+// SendGreeting implements store.Greetings. It lists the greeting for the sender, delivered or not.
 func (db *DB) SendGreeting(ctx context.Context, e store.Encounter, o greeting.Opening, d store.Delivery) (change store.Change, err error) {
 	if err := db.recordRequests(ctx, e.User, e.Now); err != nil { // the greeting may answer one of them
 		return change, err

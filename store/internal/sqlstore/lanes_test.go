@@ -85,7 +85,7 @@ func TestLanes_ADatabaseErrorIsTemporaryForTheRestOfAGroup(t *testing.T) {
 			action = "EXECUTE FUNCTION broken()"
 		}
 		c.exec("CREATE TRIGGER broken BEFORE INSERT ON meeting FOR EACH ROW " + action)
-		optIn := func() error { return errorOf(c.db.SetMeeting(t.Context(), cy, 9, nil)) }
+		optIn := func() error { return errorOf(c.db.OptIn(t.Context(), cy, store.OptIn{Until: 9})) }
 		for _, result := range c.together(hideAnn, optIn, hideBob) {
 			require.ErrorIs(t, <-result, store.ErrUnavailable)
 		}

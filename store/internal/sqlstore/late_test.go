@@ -50,7 +50,7 @@ func (c *cleanup) chooser() chooser {
 	}
 	u := chooser{c, user("me"), user("friend"), presence.RoomID(fmt.Sprint("room", n))}
 	require.NoError(c.t, errorOf(c.db.Do(ctx, store.Befriend, u.me, u.friend, 1)))
-	require.NoError(c.t, errorOf(c.db.SetMeeting(ctx, u.me, 9, nil)))
+	require.NoError(c.t, errorOf(c.db.OptIn(ctx, u.me, store.OptIn{Until: 9})))
 	_, _, err := c.db.CreateRoom(ctx, store.NewRoom{ID: u.room, Owner: u.me, Open: true, Capacity: 2, Until: 9, Here: true}, 1)
 	require.NoError(c.t, err)
 	return u
@@ -79,7 +79,7 @@ var protections = map[string]struct {
 		return errorOf(u.db.Do(ctx, pick(on, store.Remove, store.Request), u.me, u.friend, 1))
 	}},
 	"strangers off": {`meeting WHERE "user" = %d AND until = 0`, func(ctx context.Context, u chooser, on bool) error {
-		return errorOf(u.db.SetMeeting(ctx, u.me, pick[presence.Millis](on, 0, 9), nil))
+		return errorOf(u.db.OptIn(ctx, u.me, store.OptIn{Until: pick[presence.Millis](on, 0, 9)}))
 	}},
 	"position off": {`stay WHERE "user" = %d AND hidden = 1`, func(ctx context.Context, u chooser, on bool) error {
 		return errorOf(u.db.HideIn(ctx, u.room, u.me, on, 1))
@@ -92,7 +92,7 @@ var protections = map[string]struct {
 		return err
 	}},
 	"sos": {`sos WHERE "user" = %d`, func(ctx context.Context, u chooser, on bool) error {
-		return errorOf(u.db.(store.Alerts).SetSOS(ctx, &presence.Observation{User: u.me, On: on}, store.AlertRules{Now: 1}))
+		return errorOf(u.db.SetSOS(ctx, &presence.Observation{User: u.me, On: on}, store.AlertRules{Now: 1}))
 	}},
 }
 
@@ -211,7 +211,7 @@ func TestChoiceRecords_AreBounded(t *testing.T) {
 		require.Equal(t, 64, c.count("choice"))
 		require.NoError(t, protections["block"].set(c.stated(0, "old", 31*24*3600, false), u, true))
 		require.NoError(t, protections["remove"].set(c.stated(0, "new", 1, false), u, true))
-		require.NoError(t, c.db.(store.ChangeLog).TrimChanges(t.Context(), time.Hour))
+		require.NoError(t, c.db.TrimChanges(t.Context(), time.Hour))
 		require.Equal(t, 66, c.count("choice"), "the removal, and the end of the friendship")
 		require.NoError(t, errorOf(c.db.Erase(t.Context(), u.friend)))
 		require.Equal(t, 64, c.count("choice"))

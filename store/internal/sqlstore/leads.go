@@ -22,8 +22,3 @@ func (db *DB) SaveLeads(ctx context.Context, all []store.Lead) error {
 		return err
 	})
 }
-
-// Lead implements store.Leads.
-func (db *DB) Lead(ctx context.Context, user presence.UserID) (state string, err error) {
-	return readValue[string](ctx, db, "SELECT coalesce((SELECT state FROM lead_device WHERE user = ?), '')", int64(user))
-}

@@ -77,13 +77,6 @@ func (db *DB) LingersAt(ctx context.Context, id presence.UserID, tick presence.M
 	return cells[0], true, nil
 }
 
-// HasListing implements store.Listings.
-func (db *DB) HasListing(ctx context.Context, id presence.UserID) (bool, error) {
-	cells, err := lookUp(ctx, db, func(cell *int64) []any { return []any{cell} },
-		"SELECT cell FROM listing WHERE user = ? ORDER BY since DESC LIMIT 1", int64(id))
-	return len(cells) > 0 && cells[0] != 0, err
-}
-
 // SaveListings implements store.Listings.
 func (db *DB) SaveListings(ctx context.Context, listings []presence.Listing, looks []presence.Looking) error {
 	w := Write{Lock: Activity, Background: true, Unsynced: true}

@@ -53,7 +53,7 @@ func (db *DB) Login(ctx context.Context, id presence.UserID) (store.Login, error
 	return l, err
 }
 
-// LoginWithWatchlist implements store.WatchlistLogins.
+// LoginWithWatchlist implements store.Logins.
 func (db *DB) LoginWithWatchlist(ctx context.Context, id presence.UserID) (store.Login, *presence.Watchlist, error) {
 	if !db.dialect.FriendLists { // a watchlist needs a wider join, which most logins can do without
 		l, err := db.Login(ctx, id)

@@ -48,7 +48,7 @@ func TestMemberInvites_FollowTheChangesOfAnEarlierRelease(t *testing.T) {
 		require.ErrorIs(t, invite("ann", "late"), store.ErrNotFound)
 		cyd, err := c.db.User(ctx, "cyd")
 		require.NoError(t, err)
-		_, revoked, err := c.db.(store.Administration).RevokeAll(ctx, cyd.ID, 1, nil)
+		_, revoked, err := c.db.RevokeAll(ctx, cyd.ID, 1, nil)
 		require.NoError(t, err)
 		require.Equal(t, []presence.DeviceID{"phone"}, revoked)
 

@@ -23,7 +23,7 @@ func (c *cleanup) newUser(public presence.PublicID) presence.UserID {
 
 // optIn returns the pool that results. Each change is made in a tick of its own.
 func (c *cleanup) optIn(id presence.UserID, now presence.Millis, change presence.MeetingChange) string {
-	m, err := c.db.(store.Listings).OptIn(c.t.Context(), id, store.OptIn{MeetingChange: change, Now: now, Tick: now - 1})
+	m, err := c.db.OptIn(c.t.Context(), id, store.OptIn{MeetingChange: change, Now: now, Tick: now - 1})
 	require.NoError(c.t, err)
 	return m.Pool
 }
@@ -61,7 +61,7 @@ func TestLastPoolsAndProfiles_AreDeletedWhenTheyExpire(t *testing.T) {
 			name, end := fmt.Sprint("h", int64(hours)), now-hours*hourMillis
 			c.optIn(c.newUser(presence.PublicID(name)), end-1000, presence.MeetingChange{Until: end, Pool: &name, Name: &name})
 		}
-		require.NoError(t, c.db.(store.Listings).SweepListings(ctx, now, now))
+		require.NoError(t, c.db.SweepListings(ctx, now, now))
 		require.NoError(t, c.db.TrimChanges(ctx, time.Hour))
 		require.Equal(t, []string{"h23"}, c.list("SELECT last_pool || pool FROM meeting WHERE last_pool || pool <> ''"))
 		require.Equal(t, []string{"h23", "h25", "h47"}, c.list("SELECT name FROM former_profile WHERE name <> '' ORDER BY name"))
@@ -77,7 +77,7 @@ func TestStrangerProfiles_AreInOrder(t *testing.T) {
 			c.optIn(e.Other, presence.Millis(11+10*i), presence.MeetingChange{Until: 99, Card: &card})
 		}
 		c.exec("UPDATE meeting SET was_card = card, card = 'c', chosen = 41 WHERE card = 'b'; UPDATE meeting SET looked = 0") // by release 0.6
-		_, err := c.db.(store.Greetings).BlockStranger(ctx, e, "", nil)
+		_, err := c.db.BlockStranger(ctx, e, "", nil)
 		require.NoError(t, err)
 		all, looked, blocked, err := c.db.(interface {
 			StrangerProfiles(context.Context, store.Encounter) ([]presence.Meeting, presence.Millis, presence.Millis, error)
@@ -90,7 +90,7 @@ func TestStrangerProfiles_AreInOrder(t *testing.T) {
 
 func TestKick_KeepsMessagesAway(t *testing.T) {
 	onBoth(t, func(t *testing.T, c *cleanup) {
-		ctx, now, kept := t.Context(), presence.Millis(time.Now().UnixMilli()-1), c.db.(store.KeptRooms)
+		ctx, now, kept := t.Context(), presence.Millis(time.Now().UnixMilli()-1), c.db
 		ann, bob, eve := c.newUser("ann"), c.newUser("bob"), c.newUser("eve")
 		ok := func(results ...any) { t.Helper(); require.Nil(t, results[len(results)-1]) }
 		room, _, err := c.db.CreateRoom(ctx, store.NewRoom{ID: "r", Owner: ann, Open: true, Capacity: 9, Until: now + hourMillis, Keep: true}, now)
@@ -113,5 +113,21 @@ func TestKick_KeepsMessagesAway(t *testing.T) {
 		ok(c.db.Invite(ctx, "r", ann, store.Invite{}, now))
 		ok(c.db.Join(ctx, "r", bob, &store.Secret{}, now))
 		require.Equal(t, 1, c.count("room_message"), "after a new invite")
+	})
+}
+
+func TestListings_AreDeletedWhenNoTickNeedsThem(t *testing.T) {
+	onBoth(t, func(t *testing.T, c *cleanup) {
+		ctx, lingers, leaves := t.Context(), c.newUser("lingers"), c.newUser("leaves")
+		c.optIn(lingers, 1001, presence.MeetingChange{Until: 9000, Linger: new(true)})
+		c.optIn(leaves, 1001, presence.MeetingChange{Until: 9000})
+		c.ok(c.db.SaveListings(ctx, []presence.Listing{
+			{User: lingers, Since: 2000, Cell: 1, Heard: 1500}, {User: leaves, Since: 2000, Cell: 2, Heard: 1500},
+		}, nil))
+		require.Equal(t, 2, c.count("listing"))
+		c.ok(c.db.SweepListings(ctx, 5000, 6000))
+		require.Equal(t, []int{1, 0}, []int{c.count("listing WHERE cell = 1"), c.count("listing WHERE cell = 2")})
+		c.ok(c.db.SweepListings(ctx, 9000, 10_000))
+		require.Zero(t, c.count("listing"))
 	})
 }

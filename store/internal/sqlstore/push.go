@@ -51,22 +51,6 @@ func (db *DB) QueuePushTest(ctx context.Context, user presence.UserID, now prese
 // PushOverflows implements store.Push.
 func (db *DB) PushOverflows() int64 { return db.pushOverflows.Load() }
 
-// DuePush implements store.Push.
-func (db *DB) DuePush(ctx context.Context, q store.PushQuery) (due []store.PushMessage, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		due, err = db.scanPush(ctx, tx, q.Now, selectDuePush, q.SOS, int64(q.Now), q.PerService, q.Limit)
-		return err
-	})
-	return due, err
-}
-
-const selectDuePush = `WITH head AS (
-		SELECT m.id, row_number() OVER (PARTITION BY s.service ORDER BY m.tries, m.id) AS turn
-		FROM push_queue q JOIN push_message m ON m.id = q.head JOIN push_subscription s ON s.id = m.subscription
-		WHERE q.sos = ?1 AND m.due <= ?2)
-	SELECT ` + pushColumns + ` FROM head JOIN push_message m ON m.id = head.id JOIN push_subscription s ON s.id = m.subscription
-	WHERE head.turn <= ?3 ORDER BY m.tries, head.turn, m.id LIMIT ?4`
-
 // pushColumns describes the message m for the subscription s.
 const pushColumns = "m.id, m.about, m.body, m.at, m.tries, s.id, s.user, s.service, s.endpoint, s.p256dh, s.auth"
 
@@ -92,32 +76,17 @@ func (db *DB) scanPush(ctx context.Context, tx Tx, now presence.Millis, query st
 // postponePush applies the table batch to the messages that a following condition selects.
 const postponePush = "UPDATE push_message SET tries = tries + 1, due = (SELECT retry FROM batch WHERE message = push_message.id) WHERE "
 
-// SettlePush implements store.Push. It locks the subscribers, since deleting a subscription
-// during enqueuePush would violate a foreign key there.
-func (db *DB) SettlePush(ctx context.Context, outcomes []store.PushOutcome) error {
-	var rows batch
-	for _, o := range outcomes {
-		gone := 0
-		if o.Gone {
-			gone = 1
-		}
-		rows.add(o.Message, int64(o.RetryAt), gone)
-	}
-	subscribers := db.withBatch("message") + "SELECT user, 0 FROM push_subscription WHERE id " +
-		db.among("SELECT subscription FROM push_message WHERE id "+db.among("SELECT message FROM batch"))
-	return db.update(ctx, ofUsers().searching(subscribers, rows.json()), func(ctx context.Context, tx Tx) error {
-		if err := needRows(ctx, tx, subscribers, rows.json()); err != nil {
+// endSubscriptions deletes the subscriptions of some messages, and ignores messages that do not exist.
+// It locks the subscribers, since deleting a subscription during enqueuePush would violate a foreign key there.
+func (db *DB) endSubscriptions(ctx context.Context, messages batch) error {
+	with := db.withBatch("message")
+	selected := "FROM push_subscription WHERE id " + db.among("SELECT subscription FROM push_message WHERE id "+db.among("SELECT message FROM batch"))
+	subscribers := with + "SELECT user, 0 " + selected
+	return db.update(ctx, ofUsers().searching(subscribers, messages.json()), func(ctx context.Context, tx Tx) error {
+		if err := needRows(ctx, tx, subscribers, messages.json()); err != nil {
 			return err
 		}
-		for _, q := range [...]string{
-			"DELETE FROM push_subscription WHERE id " + db.among("SELECT subscription FROM push_message WHERE id "+db.among("SELECT message FROM batch WHERE gone = 1")),
-			"DELETE FROM push_message WHERE id " + db.among("SELECT message FROM batch WHERE retry = 0"),
-			postponePush + "id " + db.among("SELECT message FROM batch"),
-		} {
-			if _, err := tx.ExecContext(ctx, db.withBatch("message", "retry", "gone")+q, rows.json()); err != nil {
-				return err
-			}
-		}
-		return nil
+		_, err := tx.ExecContext(ctx, with+"DELETE "+selected, messages.json())
+		return err
 	})
 }

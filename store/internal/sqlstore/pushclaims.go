@@ -126,15 +126,14 @@ func (db *DB) ExtendPush(ctx context.Context, by store.PushSender, subscriptions
 
 // FinishPush implements store.PushClaims.
 func (db *DB) FinishPush(ctx context.Context, by store.PushSender, outcomes map[string]store.PushOutcome) (deferred []string, err error) {
-	var all batch
-	var gone []store.PushOutcome
+	var all, gone batch
 	for id, o := range outcomes {
 		if all.add(id); o.Gone {
-			gone = append(gone, o)
+			gone.add(o.Message)
 		}
 	}
 	if len(gone) > 0 {
-		if err := db.SettlePush(ctx, gone); err != nil {
+		if err := db.endSubscriptions(ctx, gone); err != nil {
 			return nil, err
 		}
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 func TestReplaceFriends_VerifiesTheListThatFriendsReturns(t *testing.T) {
@@ -23,7 +22,7 @@ func TestReplaceFriends_VerifiesTheListThatFriendsReturns(t *testing.T) {
 			verified = friends
 			return false
 		})
-		require.ErrorIs(t, errorOf(c.db.(store.FriendSync).ReplaceFriends(ctx, me.Public, nil)), fence.ErrOutdated)
+		require.ErrorIs(t, errorOf(c.db.ReplaceFriends(ctx, me.Public, nil)), fence.ErrOutdated)
 		require.Len(t, verified, 1)
 		require.Equal(t, read.Friends[0].Mine, verified[read.Friends[0].Public].Mine)
 		require.Equal(t, 2, c.count("friendship"))

@@ -14,23 +14,6 @@ const actorFence = "room = ?1 AND version <= ?3 AND EXISTS (SELECT 1 FROM room W
 
 func actorVersion(tenure, seq uint64) int64 { return int64(tenure<<32 + seq) }
 
-// LoadRoomActor implements store.RoomActors.
-func (db *DB) LoadRoomActor(ctx context.Context, key presence.RoomKey, tenure uint64) (a store.RoomActor, err error) {
-	err = db.backend.Write(ctx, Write{Lock: OneRow}, func(ctx context.Context, tx Tx) error {
-		return found(tx.QueryRowContext(ctx, "UPDATE room_actor SET version = ?3 WHERE "+actorFence+" RETURNING state, wake",
-			int64(key), int64(tenure), actorVersion(tenure, 0)).Scan(&a.State, &a.Wake))
-	})
-	return a, err
-}
-
-// SaveRoomActor implements store.RoomActors.
-func (db *DB) SaveRoomActor(ctx context.Context, key presence.RoomKey, tenure, seq uint64, a store.RoomActor) error {
-	return db.backend.Write(ctx, Write{Lock: OneRow}, func(ctx context.Context, tx Tx) error {
-		return found(tx.QueryRowContext(ctx, "UPDATE room_actor SET version = ?3, state = ?4, wake = ?5 WHERE "+actorFence+" RETURNING room",
-			int64(key), int64(tenure), actorVersion(tenure, seq), a.State, int64(a.Wake)).Scan(new(int64)))
-	})
-}
-
 // ForgetErased implements store.RoomActors.
 func (db *DB) ForgetErased(ctx context.Context, key presence.RoomKey, user presence.PublicID) error {
 	return db.backend.Write(ctx, Write{Lock: OneRow}, execOnly(

@@ -5,13 +5,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
 func TestRoomActors_FenceSavesAndEndWithTheRoom(t *testing.T) {
 	onBoth(t, func(t *testing.T, c *cleanup) {
-		ctx, db := t.Context(), c.db.(store.RoomActors)
+		ctx, db := t.Context(), c.db.(refereed)
 		for i, public := range []presence.PublicID{"ann", "bob", "cyd", "dan"} {
 			_, _, err := c.db.Ensure(ctx, public, 1)
 			require.NoError(t, err)
@@ -37,17 +38,20 @@ func TestRoomActors_FenceSavesAndEndWithTheRoom(t *testing.T) {
 		}
 		require.Len(t, due(1, 1), 1, "a new room is due")
 		serve()
-		saved := store.RoomActor{State: []byte{0, 255}, Wake: 50}
-		require.NoError(t, db.SaveRoomActor(ctx, 1, 1, 1, store.RoomActor{}))
-		require.NoError(t, db.SaveRoomActor(ctx, 1, 1, 3, saved))
-		require.ErrorIs(t, db.SaveRoomActor(ctx, 1, 1, 2, store.RoomActor{}), store.ErrNotFound, "an overtaken save")
+		save := func(tenure, seq uint64, s roomactor.Saved) error {
+			return db.UpdateRoomActor(ctx, roomactor.Save{Room: 1, Tenure: tenure, Seq: seq, Saved: s})
+		}
+		saved := roomactor.Saved{State: []byte{0, 255}, Wake: 50}
+		require.NoError(t, save(1, 1, roomactor.Saved{}))
+		require.NoError(t, save(1, 3, saved))
+		require.ErrorIs(t, save(1, 2, roomactor.Saved{}), store.ErrNotFound, "an overtaken save")
 		serve()
-		require.ErrorIs(t, db.SaveRoomActor(ctx, 1, 1, 4, store.RoomActor{}), store.ErrNotFound, "a former tenure")
-		_, err := db.LoadRoomActor(ctx, 1, 1)
+		require.ErrorIs(t, save(1, 4, roomactor.Saved{}), store.ErrNotFound, "a former tenure")
+		_, err := db.ResumeRoomActor(ctx, roomactor.Load{Room: 1, Tenure: 1})
 		require.ErrorIs(t, err, store.ErrNotFound)
-		loaded, err := db.LoadRoomActor(ctx, 1, 2)
+		loaded, err := db.ResumeRoomActor(ctx, roomactor.Load{Room: 1, Tenure: 2})
 		require.NoError(t, err)
-		require.Equal(t, saved, loaded)
+		require.Equal(t, saved, loaded.Saved)
 		require.Empty(t, due(49, 999))
 		require.Len(t, due(50, 50), 1)
 		require.Len(t, due(49, 1000), 1)
@@ -67,7 +71,7 @@ func TestRoomActors_FenceSavesAndEndWithTheRoom(t *testing.T) {
 
 		_, err = c.db.CloseRoom(ctx, "r", store.Operator, 1)
 		require.NoError(t, err)
-		require.ErrorIs(t, db.SaveRoomActor(ctx, 1, 2, 1, saved), store.ErrNotFound)
+		require.ErrorIs(t, save(2, 1, saved), store.ErrNotFound)
 		require.Zero(t, c.count("room_actor")+c.count("room_former")+c.count("room_erased"))
 	})
 }

@@ -2,6 +2,7 @@ package sqlstore_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -58,8 +59,8 @@ func TestRoomReplay_SkipsAStateOfTheLastRelease(t *testing.T) {
 		require.Equal(t, roomactor.Loaded{Saved: saved}, resume(serve()))
 		require.ErrorIs(t, db.UpdateRoomActor(ctx, roomactor.Save{Load: first, Seq: 2}), store.ErrNotFound)
 
-		// These are the statements of release 0.6.
-		require.NoError(t, db.SaveRoomActor(ctx, 1, serve().Tenure, 1, store.RoomActor{State: []byte("b")}))
+		// This is how release 0.6 has saved a state.
+		c.exec(fmt.Sprintf("UPDATE room_actor SET version = %d, state = 'b', wake = 0", serve().Tenure<<32+1))
 		saved = roomactor.Saved{State: []byte("b"), Handled: 3 << 32, Acted: 8}
 		require.Equal(t, roomactor.Loaded{Saved: saved, Unnumbered: true}, resume(serve()))
 		require.Equal(t, roomactor.Loaded{Saved: saved}, resume(serve()), "the messages of the tenure in between are replayed")

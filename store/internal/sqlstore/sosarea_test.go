@@ -14,7 +14,7 @@ import (
 func TestSOS_DoesNotGoBackWhenTheFirstAreaIsShared(t *testing.T) {
 	earlier, present := geo.Point{Lat: 525e6, Lng: 134e6}, geo.Point{Lat: 526e6, Lng: 134e6}
 	onBoth(t, func(t *testing.T, c *cleanup) {
-		ctx, alerts, log, rules := t.Context(), c.db.(store.Alerts), c.db.(store.ChangeLog), store.AlertRules{Now: 900_000}
+		ctx, alerts, log, rules := t.Context(), c.db, c.db, store.AlertRules{Now: 900_000}
 		for before, want := range map[presence.Mode][]geo.Point{
 			presence.Exact: {presence.AreaGrid.Snap(present)},
 			presence.None:  {{}}, // this friend has not seen the fix, so its cell waits for the sender's actor
@@ -24,7 +24,7 @@ func TestSOS_DoesNotGoBackWhenTheFirstAreaIsShared(t *testing.T) {
 			require.NoError(t, err)
 			if before == presence.Exact {
 				last := presence.Sighting{Position: &presence.Position{At: earlier, TS: 2}, Heard: 2, Rev: friendship.Rev}
-				c.ok(c.db.(store.LastKnown).SaveLastKnown(ctx, []*presence.LastKnown{{User: u.me, Taken: 2, Sightings: []presence.Sighting{last}}}))
+				c.ok(c.db.SaveLastKnown(ctx, []*presence.LastKnown{{User: u.me, Taken: 2, Sightings: []presence.Sighting{last}}}))
 			}
 			c.ok(alerts.SetSOS(ctx, &presence.Observation{User: u.me, On: true, Fix: &presence.Position{At: present, TS: rules.Now}}, rules))
 			c.ok(c.db.SetShare(ctx, u.me, u.friend, presence.Area, 0, nil))

@@ -15,7 +15,7 @@ func TestSOS_ReachesFriendsWithoutAPositionDuringAHideFromEveryone(t *testing.T)
 		return &presence.Position{At: geo.Point{Lat: 525e6 + int32(ts), Lng: 134e6}, TS: ts}
 	}
 	onBoth(t, func(t *testing.T, c *cleanup) {
-		ctx, alerts, log, rules := t.Context(), c.db.(store.Alerts), c.db.(store.ChangeLog), store.AlertRules{Now: 3000}
+		ctx, alerts, log, rules := t.Context(), c.db, c.db, store.AlertRules{Now: 3000}
 		u := c.chooser()
 		describe := func(a *presence.Alert) string {
 			switch {
@@ -65,7 +65,7 @@ func TestSOS_ReachesFriendsWithoutAPositionDuringAHideFromEveryone(t *testing.T)
 		withAll(presence.None)
 		require.Equal(t, 1, press(true))
 		requireFriendGets(unlocated, unlocated, "it begins")
-		recipients, err := c.db.(store.SOSCalls).SOSRecipients(ctx, u.me, rules.Now)
+		recipients, err := c.db.SOSRecipients(ctx, u.me, rules.Now)
 		require.NoError(t, err)
 		require.Len(t, recipients, 1)
 		spread(fixAt(2000))

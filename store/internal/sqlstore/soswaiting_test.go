@@ -16,7 +16,7 @@ func TestSOS_SendsAWaitingFixToEachFriendOnce(t *testing.T) {
 	shown := &presence.Position{At: geo.Point{Lat: 525e6, Lng: 134e6}, TS: 1000}
 	waiting := &presence.Position{At: geo.Point{Lat: 535e6, Lng: 134e6}, TS: 2000}
 	onBoth(t, func(t *testing.T, c *cleanup) {
-		ctx, alerts, log, rules := t.Context(), c.db.(store.Alerts), c.db.(store.ChangeLog), store.AlertRules{Now: 3000}
+		ctx, alerts, log, rules := t.Context(), c.db, c.db, store.AlertRules{Now: 3000}
 		for name, test := range map[string]struct {
 			hides, noticed bool // noticed: the SOS is spread during the hide
 			active         geo.Point

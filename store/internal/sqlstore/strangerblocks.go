@@ -138,12 +138,6 @@ func (p *pair) closeBlocked(id string) error {
 	return p.closeConversations(func(c *conversation) bool { return c.ID == id || c.handle == handle })
 }
 
-// AliasSince implements store.Greetings.
-func (db *DB) AliasSince(ctx context.Context, id presence.UserID, since presence.Millis) (string, error) {
-	return lookUpOne(ctx, db, func(name *string) []any { return []any{name} },
-		"SELECT coalesce((SELECT name FROM meeting WHERE user = ? AND pool = '' AND renamed < ?), '')", int64(id), int64(since))
-}
-
 // StrangerBlocks implements store.Greetings.
 func (db *DB) StrangerBlocks(ctx context.Context, id presence.UserID) (all []store.StrangerBlock, err error) {
 	err = db.readBatch(ctx, collect(&all, func(b *store.StrangerBlock) []any { return []any{&b.ID, &b.Name, &b.Created} },

@@ -179,14 +179,6 @@ func (db *DB) Meeting(ctx context.Context, id presence.UserID) (m presence.Meeti
 	return m, err
 }
 
-// SetMeeting implements store.Strangers.
-func (db *DB) SetMeeting(ctx context.Context, id presence.UserID, until presence.Millis, name *string) (presence.Meeting, error) {
-	if name != nil {
-		name = new(CleanText(*name))
-	}
-	return db.OptIn(ctx, id, store.OptIn{MeetingChange: presence.MeetingChange{Until: until, Name: name}})
-}
-
 // OptIn implements store.Listings.
 func (db *DB) OptIn(ctx context.Context, id presence.UserID, o store.OptIn) (m presence.Meeting, err error) {
 	c := choice{caller: ctx, user: id, topic: strangersTopic, protective: o.Until == 0}
