@@ -22,15 +22,15 @@ type ackPacer struct {
 	step  time.Duration
 
 	mu    sync.Mutex
-	conns []*Conn // each at most once: see Conn.ackPaced
+	conns []*Conn // each at most once: see output.ackPaced
 }
 
 // add schedules a flush of c. The caller holds c.mu.
 func (a *ackPacer) add(c *Conn) {
-	if c.flushing || c.ackPaced {
+	if c.out.flushing || c.out.ackPaced {
 		return
 	}
-	c.ackPaced = true
+	c.out.ackPaced = true
 	a.mu.Lock()
 	a.conns = append(a.conns, c)
 	a.mu.Unlock()
@@ -70,20 +70,20 @@ func (a *ackPacer) run(done <-chan struct{}) {
 // acknowledgeSoon is acknowledge, except that the ack may wait for the next write if the client
 // allows it. Only one waits, so a client that sends faster is not slowed down. The caller holds c.mu.
 func (c *Conn) acknowledgeSoon(seq uint64) {
-	if c.ackDelay <= commitShare || c.ackBy != 0 || c.phase != open {
+	if c.out.ackDelay <= commitShare || c.due.ackBy != 0 || c.phase != open {
 		c.acknowledge(seq)
 		return
 	}
 	hub := c.sockets.hub
-	c.ackBy = hub.clock() + c.ackDelay - commitShare
+	c.due.ackBy = hub.clock() + c.out.ackDelay - commitShare
 	hub.pulse.arm(c, c.next())
 }
 
 func (c *Conn) flushAck() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.ackPaced = false
-	if c.pending != nil {
+	c.out.ackPaced = false
+	if c.out.pending != nil {
 		c.wake()
 	}
 }

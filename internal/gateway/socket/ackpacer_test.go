@@ -27,7 +27,7 @@ func (s *stage) hold(c *client, frame string) {
 	s.eventually("the ack is held", func() bool {
 		conn.mu.Lock()
 		defer conn.mu.Unlock()
-		return conn.ackBy != 0 && conn.pending == nil && !conn.flushing
+		return conn.due.ackBy != 0 && conn.out.pending == nil && !conn.out.flushing
 	})
 }
 

@@ -16,18 +16,18 @@ const (
 // commitDelay returns the CommitDelay for a single, current fix that is about to be reported.
 // The caller holds c.mu.
 func (c *Conn) commitDelay() uint16 {
-	first, busy := c.acks.reported == 0, c.acks.waiting() > 0
-	if first || busy || c.ownSOS || c.ackDelay <= commitMargin {
+	first, busy := c.out.acks.reported == 0, c.out.acks.waiting() > 0
+	if first || busy || c.out.ownSOS || c.out.ackDelay <= commitMargin {
 		return 0
 	}
-	c.delayed = true
-	return uint16((min(c.ackDelay, commitShare) - commitMargin).Milliseconds())
+	c.out.delayed = true
+	return uint16((min(c.out.ackDelay, commitShare) - commitMargin).Milliseconds())
 }
 
 // endDelay has a delayed fix committed. The caller holds c.mu.
 func (c *Conn) endDelay() {
-	if c.delayed {
-		c.delayed = false
+	if c.out.delayed {
+		c.out.delayed = false
 		c.sockets.ports.Live.Hurry()
 	}
 }
@@ -37,8 +37,8 @@ func (c *Conn) noteAlert(a *presence.Alert) {
 	if a.Kind != presence.SOSAlert {
 		return
 	}
-	if c.hadSOS = true; a.User == c.public {
-		c.ownSOS = a.On
+	if c.out.hadSOS = true; a.User == c.public {
+		c.out.ownSOS = a.On
 		c.endDelay()
 	}
 }

@@ -51,7 +51,7 @@ func (c *Conn) choice(f *wire.Frame) (context.Context, context.CancelFunc) {
 	hub := c.sockets.hub
 	s := stall{began: hub.clock()}
 	mayReveal := !edge.Protective(f) || f.Type == wire.Share && (f.Mode != presence.None || f.Until != 0)
-	if last := c.stall; last != nil && s.began-last.ended < abandonAfter && mayReveal {
+	if last := c.in.stall; last != nil && s.began-last.ended < abandonAfter && mayReveal {
 		ctx, s = fence.Backdate(ctx, s.began-last.began, 0), *last
 	}
 	read := hub.clock()
@@ -60,8 +60,8 @@ func (c *Conn) choice(f *wire.Frame) (context.Context, context.CancelFunc) {
 		if now := hub.clock(); now-read > abandonAfter {
 			s.ended = now
 		}
-		if c.stall = nil; s.ended != 0 {
-			c.stall = new(s)
+		if c.in.stall = nil; s.ended != 0 {
+			c.in.stall = new(s)
 		}
 	}
 }
@@ -71,7 +71,7 @@ func (c *Conn) closedFor() (age time.Duration, closed bool) {
 	hub := c.sockets.hub
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return hub.clock() - (c.deadline - hub.cfg.CloseWithin), c.phase >= closing
+	return hub.clock() - (c.due.phaseEnd - hub.cfg.CloseWithin), c.phase >= closing
 }
 
 // bars reports whether a close code means that the client may do nothing more.
@@ -84,9 +84,9 @@ func bars(code presence.CloseCode) bool {
 func (c *Conn) messageAfterClose(b []byte) {
 	hub := c.sockets.hub
 	c.mu.Lock()
-	barred := c.barred || c.expires != 0 && hub.clock() >= c.expires
+	barred := c.barred || c.due.expires != 0 && hub.clock() >= c.due.expires
 	c.mu.Unlock()
-	if age, _ := c.closedFor(); barred || !c.attached || age > 2*hub.cfg.CallWithin || hub.cfg.Fence == nil || hub.ctx.Err() != nil {
+	if age, _ := c.closedFor(); barred || !c.in.attached() || age > 2*hub.cfg.CallWithin || hub.cfg.Fence == nil || hub.ctx.Err() != nil {
 		return
 	}
 	if f := new(wire.Frame); wire.Decode(b, f) == nil && edge.Protective(f) && c.allowFrame(f) {
@@ -102,7 +102,7 @@ func (c *Conn) refuseStale(f *wire.Frame) (refused bool) {
 		refused = !edge.Protective(f) && !c.trusted()
 	}
 	switch {
-	case refused && c.attached:
+	case refused && c.in.attached():
 		c.fail(f, wire.NewError(wire.Unavailable, "", "The server was paused, so this was not carried out; send it again."))
 	case refused:
 		c.reject(f, wire.NewError(wire.Unavailable, "", pausedReason), presence.Overloaded)

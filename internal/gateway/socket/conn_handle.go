@@ -55,7 +55,7 @@ func (c *Conn) dispatch(f *wire.Frame, raw []byte, bad *wire.Error) {
 	if bad == nil && c.refuseStale(f) {
 		return
 	}
-	if !c.attached {
+	if !c.in.attached() {
 		switch {
 		case bad != nil:
 			c.refuse(bad)
@@ -257,8 +257,8 @@ func (c *Conn) arrive(claims edge.Claims, told ports.Self) (changed, inRooms boo
 // attach takes the connection for that of a user, whose c.user is known.
 func (c *Conn) attach(user presence.PublicID, device presence.DeviceID) {
 	hub := c.sockets.hub
-	c.public, c.device, c.attached = user, device, true
-	c.most = hub.users.Hold(string(user), hub.clock())
+	c.public, c.device = user, device
+	c.in.most = hub.users.Hold(string(user), hub.clock())
 }
 
 // enter marks that connect is being dealt with.
@@ -270,8 +270,8 @@ func (c *Conn) enter(e *entrance) bool {
 		return false
 	}
 	c.phase, c.entry = entering, e
-	c.deadline = hub.clock() + hub.cfg.CallWithin + hub.cfg.WelcomeWithin
-	hub.pulse.arm(c, c.deadline)
+	c.due.phaseEnd = hub.clock() + hub.cfg.CallWithin + hub.cfg.WelcomeWithin
+	hub.pulse.arm(c, c.due.phaseEnd)
 	return true
 }
 
@@ -326,15 +326,15 @@ func (c *Conn) welcome(w *presence.Welcome) {
 	}
 	c.phase = open
 	c.post(func(b []byte) []byte { return wire.AppendConnected(b, &answer) })
-	c.pending.greeting = len(c.pending.events)
+	c.out.pending.greeting = len(c.out.pending.events)
 	now := hub.clock()
-	c.wroteAt.Store(int64(now))
-	if c.ping == 0 {
+	c.traffic.wroteAt.Store(int64(now))
+	if c.due.ping == 0 {
 		// As if the client had been silent for a while, a different one for each:
 		// clients that came together are not pinged together.
 		now -= time.Duration(rand.Int64N(int64(hub.cfg.PingEvery)))
 	}
-	c.heard.Store(int64(now))
+	c.traffic.heard.Store(int64(now))
 	hub.metrics.connects.Inc()
 	hub.pulse.arm(c, c.next())
 	close(c.entry.ready)
@@ -369,7 +369,7 @@ func (c *Conn) catchUp(told ports.Self) {
 	for _, n := range waiting[:min(len(waiting), mostRequests)] {
 		c.enqueue(func(p *pending) {
 			if !n.Stranger {
-				c.meet(p, n.User)
+				c.out.meet(p, n.User)
 			}
 			c.event(p, func(b []byte) []byte { return wire.AppendNotice(b, n) })
 		})
@@ -442,11 +442,11 @@ func (c *Conn) expireWith(claims edge.Claims, renewed bool) {
 	if c.pools = nil; claims.Pools != "" {
 		c.pools = new(claims.Pools)
 	}
-	if c.expires, c.warnAt = c.endOf(claims), 0; c.expires == 0 {
+	if c.due.expires, c.due.warnAt = c.endOf(claims), 0; c.due.expires == 0 {
 		return
 	}
-	c.warnAt = max(c.expires-hub.cfg.ExpiringBefore, 1)
+	c.due.warnAt = max(c.due.expires-hub.cfg.ExpiringBefore, 1)
 	if now := hub.clock(); renewed {
-		c.warnAt = max(c.warnAt, now+max((c.expires-now)/2, time.Second))
+		c.due.warnAt = max(c.due.warnAt, now+max((c.due.expires-now)/2, time.Second))
 	}
 }

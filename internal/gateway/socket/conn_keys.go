@@ -21,7 +21,7 @@ func (c *Conn) authenticate(token string) (edge.Claims, error) {
 		return c.sockets.auth.User(token, c.now())
 	}
 	c.unwatchKey()
-	c.key = &browserKey{keys.Watch(token, func() { c.lockOut(edge.ErrRevoked) })}
+	c.in.key = &browserKey{keys.Watch(token, func() { c.lockOut(edge.ErrRevoked) })}
 	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
 	defer cancel()
 	claims, key, err := edge.CheckKey(ctx, keys, token)
@@ -36,7 +36,7 @@ func (c *Conn) authenticate(token string) (edge.Claims, error) {
 func (c *Conn) admit(f *wire.Frame, claims edge.Claims, access presence.Access) bool {
 	err := claims.Allowed(access)
 	if err == nil {
-		c.pass, err = c.sockets.hub.lockouts.Admit(c.user, claims.Hash, access, c.lockOut)
+		c.in.pass, err = c.sockets.hub.lockouts.Admit(c.user, claims.Hash, access, c.lockOut)
 	}
 	if err != nil {
 		_ = edge.RefusalsOf(c.sockets.auth).Note(claims.User, c.now(), err)
@@ -47,18 +47,18 @@ func (c *Conn) admit(f *wire.Frame, claims edge.Claims, access presence.Access) 
 
 // renewPass checks a new token against the user's access. A connection with a browser key stays bound to that key.
 func (c *Conn) renewPass(claims edge.Claims) error {
-	if c.key != nil {
-		return claims.Allowed(c.pass.Access())
+	if c.in.key != nil {
+		return claims.Allowed(c.in.pass.Access())
 	}
-	return c.pass.Renew(claims)
+	return c.in.pass.Renew(claims)
 }
 
 // withCredential returns the parent context for the changes that the client asks for.
 func (c *Conn) withCredential() context.Context {
-	if c.pass == nil {
+	if c.in.pass == nil {
 		return c.sockets.hub.ctx
 	}
-	return c.pass.Context(c.sockets.hub.ctx, c.key != nil)
+	return c.in.pass.Context(c.sockets.hub.ctx, c.in.key != nil)
 }
 
 func (c *Conn) lockOut(why error) { c.close(presence.Unauthorized, edge.AccessError(why).Message) }
@@ -71,7 +71,7 @@ func (c *Conn) signedOut() bool {
 }
 
 func (c *Conn) unwatchKey() {
-	if c.key != nil {
-		c.key.unwatch()
+	if c.in.key != nil {
+		c.in.key.unwatch()
 	}
 }

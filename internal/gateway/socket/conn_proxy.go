@@ -149,7 +149,7 @@ func (c *Conn) proxyTo(up *upstream) {
 	c.phase = proxied
 	c.upstream.Store(up)
 	c.pulseProxied(hub.clock())
-	hub.pulse.arm(c, c.deadline)
+	hub.pulse.arm(c, c.due.phaseEnd)
 	hub.metrics.proxied.Inc()
 	hub.upstreams.Add(1)
 	hub.work.Go(func() { c.relay(up) })
@@ -180,12 +180,12 @@ func (c *Conn) relay(up *upstream) {
 // frame, may be waiting in this node's buffers, where the home cannot see it. The caller holds c.mu.
 func (c *Conn) pulseProxied(now time.Duration) {
 	hub, up := c.sockets.hub, c.upstream.Load()
-	c.deadline = now + hub.cfg.PongWithin/2
+	c.due.phaseEnd = now + hub.cfg.PongWithin/2
 	uploading := c.in.uploading()
 	if uploading {
 		c.post(wire.AppendPing)
 	}
-	if (uploading || c.written.Load() != c.taken && c.reading()) && up.writing.TryLock() {
+	if (uploading || c.traffic.written.Load() != c.due.taken && c.reading()) && up.writing.TryLock() {
 		hub.work.Go(func() {
 			defer up.writing.Unlock()
 			up.write(ws.OpPong, nil)

@@ -119,7 +119,7 @@ func TestConnected_PrecedesPeople(t *testing.T) {
 	s.hub.conns.each(func(conn *Conn) {
 		conn.enter(&entrance{ready: make(chan struct{})})
 		conn.mu.Lock()
-		conn.flushing = true // the writer starts late
+		conn.out.flushing = true // the writer starts late
 		conn.mu.Unlock()
 		conn.welcome(&presence.Welcome{})
 		conn.push(crowd(1, 0))
@@ -140,11 +140,11 @@ func TestProxy_ASlowUplinkIsKeptAlive(t *testing.T) {
 	entry.hub.conns.each(func(c *Conn) { client = c })
 	home.hub.conns.each(func(c *Conn) { forwarded = c })
 	entry.eventually("part of the frame has arrived", func() bool { return client.in.arrived.Load() > 10_000 })
-	before := forwarded.framesIn.Load()
+	before := forwarded.traffic.framesIn.Load()
 	entry.pass(5 * time.Minute)
 	for p := []byte(nil); string(p) != `{"type":"ping"}`; {
 		_, p, err = readFrame(t, nc)
 		require.NoError(t, err)
 	}
-	home.eventually("the home has heard of it", func() bool { return forwarded.framesIn.Load() > before })
+	home.eventually("the home has heard of it", func() bool { return forwarded.traffic.framesIn.Load() > before })
 }

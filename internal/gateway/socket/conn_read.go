@@ -11,6 +11,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
 )
@@ -20,6 +21,19 @@ import (
 const readBuffer = 4 << 10
 
 var readBuffers = sync.Pool{New: func() any { return new([readBuffer]byte) }}
+
+// input is the state of a connection that only its reading goroutine uses, so it needs no lock.
+type input struct {
+	reader
+	flood edge.Flood
+	most  *edge.Allowance // of the user; nil until attached
+	stall *stall          // of the last choice; nil = it was quick
+	key   *browserKey     // nil unless it uses a browser key
+	pass  *edge.Pass      // nil for a guest and before the login
+}
+
+// attached reports whether the login has succeeded.
+func (in *input) attached() bool { return in.most != nil }
 
 // reader takes messages from a connection. Its memory grows with what has
 // arrived, never with what a header promises.
@@ -204,10 +218,10 @@ func (c *Conn) receive() bool {
 		return false
 	}
 	now := c.sockets.hub.clock()
-	c.heard.Store(int64(now))
-	c.framesIn.Add(1)
+	c.traffic.heard.Store(int64(now))
+	c.traffic.framesIn.Add(1)
 	c.sockets.hub.metrics.bytesIn.Add(float64(len(p)))
-	wait, flooded := c.flood.Frame(now, c.sockets.hub.cfg.FixesPerS)
+	wait, flooded := c.in.flood.Frame(now, c.sockets.hub.cfg.FixesPerS)
 	if flooded {
 		c.close(presence.RateLimited, "")
 	} else if wait > 0 {
@@ -240,7 +254,7 @@ func (c *Conn) awaitClose() {
 func (c *Conn) writesClose() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.flushing && !c.said
+	return c.out.flushing && !c.said
 }
 
 func (c *Conn) control(op ws.OpCode, p []byte) bool {

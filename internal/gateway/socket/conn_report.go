@@ -37,7 +37,7 @@ const backlogWait = 10 * time.Second
 
 func (c *Conn) takeFixes(f *wire.Frame) {
 	hub := c.sockets.hub
-	wait, ok := c.most.Backlog.Book(hub.clock(), hub.Backlog(), len(f.Fixes), backlogWait)
+	wait, ok := c.in.most.Backlog.Book(hub.clock(), hub.Backlog(), len(f.Fixes), backlogWait)
 	if !ok {
 		c.refuseAll(f, tooOften(f))
 		return
@@ -97,8 +97,8 @@ func (c *Conn) report(now time.Time, b *presence.Batch, f *wire.Frame) {
 	if f.Type == wire.Fix && !f.More {
 		b.CommitDelay = c.commitDelay()
 	}
-	c.acks.report(b.Fixes[0].Seq, b.Fixes[len(b.Fixes)-1].Seq)
-	counted := !c.acks.lost
+	c.out.acks.report(b.Fixes[0].Seq, b.Fixes[len(b.Fixes)-1].Seq)
+	counted := !c.out.acks.lost
 	c.mu.Unlock()
 	if counted {
 		c.sockets.hub.metrics.waitingAcks.Inc()
@@ -142,7 +142,7 @@ func (c *Conn) takeStill(f *wire.Frame) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if seq, ok := c.acks.still(f.Fix.Seq); ok {
+	if seq, ok := c.out.acks.still(f.Fix.Seq); ok {
 		c.acknowledgeSoon(seq)
 	}
 }
@@ -154,11 +154,11 @@ func (c *Conn) durable(b *presence.Batch) {
 	if c.phase == dead {
 		return
 	}
-	if !c.acks.lost {
+	if !c.out.acks.lost {
 		c.sockets.hub.metrics.waitingAcks.Dec()
 	}
-	c.delayed = false
-	switch seq, ok := c.acks.settle(b.LastSeq()); {
+	c.out.delayed = false
+	switch seq, ok := c.out.acks.settle(b.LastSeq()); {
 	case ok && len(b.Fixes) == 1:
 		c.acknowledgeSoon(seq)
 	case ok: // a backlog
@@ -173,16 +173,16 @@ func (c *Conn) lose() {
 	if c.phase == dead {
 		return
 	}
-	c.sockets.hub.metrics.waitingAcks.Sub(float64(c.acks.waiting()))
-	c.acks.lost = true
+	c.sockets.hub.metrics.waitingAcks.Sub(float64(c.out.acks.waiting()))
+	c.out.acks.lost = true
 }
 
 // sendAwayIfLost closes a connection that lost a batch, at the given clock.
 func (c *Conn) sendAwayIfLost(at time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.acks.lost && c.phase == open {
-		c.leaveAt = max(at, 1)
+	if c.out.acks.lost && c.phase == open {
+		c.due.leaveAt = max(at, 1)
 		c.sockets.hub.pulse.arm(c, c.next())
 	}
 }

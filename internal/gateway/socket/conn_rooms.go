@@ -57,9 +57,9 @@ func (c *Conn) allowFrame(f *wire.Frame) bool {
 		return true
 	}
 	if f.Type == wire.Room && f.Op == "signal" {
-		return c.most.Signals.Take(hub.clock(), edge.Quota{PerS: signalRate * hub.cfg.FixesPerS, Burst: signalBurst * hub.cfg.FrameBurst}, 1) == 0
+		return c.in.most.Signals.Take(hub.clock(), edge.Quota{PerS: signalRate * hub.cfg.FixesPerS, Burst: signalBurst * hub.cfg.FrameBurst}, 1) == 0
 	}
-	return c.most.Frames.Take(hub.clock(), edge.Quota{PerS: hub.cfg.FixesPerS, Burst: hub.cfg.FrameBurst}, 1) == 0
+	return c.in.most.Frames.Take(hub.clock(), edge.Quota{PerS: hub.cfg.FixesPerS, Burst: hub.cfg.FrameBurst}, 1) == 0
 }
 
 // isGuest reports whether a connect is that of somebody without an account.
@@ -168,7 +168,7 @@ type held struct {
 // hold keeps the news of rooms back.
 func (c *Conn) hold() {
 	c.mu.Lock()
-	c.held = new(held)
+	c.out.held = new(held)
 	c.mu.Unlock()
 }
 
@@ -176,8 +176,8 @@ func (c *Conn) hold() {
 func (c *Conn) letGo() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	all := c.held.all
-	c.held = nil
+	all := c.out.held.all
+	c.out.held = nil
 	for _, n := range all {
 		c.tellLocked(n)
 	}
@@ -189,9 +189,9 @@ func (c *Conn) forgetRoom(room presence.RoomID) {
 	about := func(n *presence.RoomNews) bool { return n.Room == room }
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.held.all = slices.DeleteFunc(c.held.all, about)
-	if c.pending != nil {
-		c.pending.rooms.forget(room)
+	c.out.held.all = slices.DeleteFunc(c.out.held.all, about)
+	if c.out.pending != nil {
+		c.out.pending.rooms.forget(room)
 	}
 }
 
@@ -199,7 +199,7 @@ func (c *Conn) forgetRoom(room presence.RoomID) {
 func (c *Conn) tell(n *presence.RoomNews) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	h := c.held
+	h := c.out.held
 	if h == nil || c.phase != open { // who is being closed gathers nothing more
 		c.tellLocked(n)
 		return
@@ -218,10 +218,10 @@ func (c *Conn) tellLocked(n *presence.RoomNews) {
 	if c.phase == open && followlink.Is(n.Room) {
 		n = c.ofLink(n)
 	}
-	if n == nil || c.phase != open || n.Event == presence.PeersMoved && c.viewing&background != 0 {
+	if n == nil || c.phase != open || n.Event == presence.PeersMoved && c.out.viewing&background != 0 {
 		return
 	}
-	p := c.waiting()
+	p := c.out.waiting()
 	c.meetPeers(p, n)
 	p.rooms.apply(n)
 	if n.Event == presence.RoomClosed && c.user.Guest() { // there is nothing else for a guest

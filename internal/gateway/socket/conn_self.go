@@ -17,9 +17,9 @@ func (c *Conn) attachLive(connect *wire.Frame, radius float32) {
 	if c.entry != nil {
 		c.entry.asksForFix = asksForFix
 	}
-	c.ackDelay, c.ping = connect.AckDelay, c.sockets.hub.cfg.grantPing(connect.Ping)
+	c.out.ackDelay, c.due.ping = connect.AckDelay, c.sockets.hub.cfg.grantPing(connect.Ping)
 	if connect.Background {
-		c.viewing = background | awaitsFriends
+		c.out.viewing = background | awaitsFriends
 	}
 	c.mu.Unlock()
 	live.Attach(c.user, c.id, c.device, radius)
@@ -38,6 +38,6 @@ func (c *Conn) takeSelf(f *batch, p *pending) {
 	}
 	f.buf = appendText(f.buf, func(b []byte) []byte { return wire.AppendSelf(b, p.self) })
 	p.self = nil
-	c.framesOut++
+	c.out.framesOut++
 	c.noteSent("self", noNote)
 }

@@ -25,7 +25,7 @@ func (c *Conn) takeSOS(f *wire.Frame) {
 		c.fail(f, e)
 		return
 	}
-	if f.On && c.most.SOS.Take(hub.clock(), edge.SOSStarts, 1) > 0 {
+	if f.On && c.in.most.SOS.Take(hub.clock(), edge.SOSStarts, 1) > 0 {
 		c.fail(f, tooOften(f))
 		return
 	}
@@ -62,7 +62,7 @@ func (c *Conn) catchUpSOS() bool {
 		for i := range changes {
 			c.enqueue(func(p *pending) {
 				c.noteAlert(&changes[i])
-				c.meet(p, changes[i].User)
+				c.out.meet(p, changes[i].User)
 				c.event(p, func(b []byte) []byte { return wire.AppendAlert(b, &changes[i]) })
 			})
 		}
@@ -79,7 +79,7 @@ func (h *Hub) RepeatSOS(users []presence.UserID) {
 		if c.phase != open { // before that, c.user belongs to the reading goroutine
 			return
 		}
-		if _, found := slices.BinarySearch(users, c.user); found || c.hadSOS {
+		if _, found := slices.BinarySearch(users, c.user); found || c.out.hadSOS {
 			c.closeLocked(presence.Overloaded, "Alerts may have been missed; connect again.")
 		}
 	})

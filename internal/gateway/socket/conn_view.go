@@ -46,15 +46,15 @@ func (c *Conn) takeView(f *wire.Frame) {
 func (c *Conn) enterBackground() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.viewing |= background | awaitsFriends; c.viewing&wantsFar != 0 {
-		c.viewing |= awaitsFar
+	if c.out.viewing |= background | awaitsFriends; c.out.viewing&wantsFar != 0 {
+		c.out.viewing |= awaitsFar
 	}
-	p := c.pending
+	p := c.out.pending
 	if p == nil {
 		return
 	}
 	if p.far != nil {
-		c.viewing |= awaitsFar
+		c.out.viewing |= awaitsFar
 	}
 	if p.strangers != nil {
 		c.tellStrangers(p.strangers)
@@ -67,13 +67,13 @@ func (c *Conn) enterBackground() {
 func (c *Conn) enterForeground() (was viewing) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	was = c.viewing
-	c.viewing &^= background
-	if l := c.lookout; l != nil && c.phase == open && (c.pending == nil || c.pending.strangers == nil) {
+	was = c.out.viewing
+	c.out.viewing &^= background
+	if l := c.out.lookout; l != nil && c.phase == open && (c.out.pending == nil || c.out.pending.strangers == nil) {
 		c.tellStrangers(l.known)
 	}
-	if c.lookout != nil {
-		c.lookout.known = nil
+	if c.out.lookout != nil {
+		c.out.lookout.known = nil
 	}
 	return was
 }
@@ -82,8 +82,8 @@ func (c *Conn) enterForeground() (was viewing) {
 func (c *Conn) wantFar(on bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.viewing &^= wantsFar; on {
-		c.viewing |= wantsFar
+	if c.out.viewing &^= wantsFar; on {
+		c.out.viewing |= wantsFar
 	}
-	return c.viewing&background == 0
+	return c.out.viewing&background == 0
 }

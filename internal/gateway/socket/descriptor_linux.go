@@ -97,7 +97,7 @@ func (d *descriptor) onEvent(events uint32, s *shift) {
 	if !d.notify(events) {
 		return
 	}
-	in := &d.conn.in
+	in := &d.conn.in.reader
 	done := d.readInto(in)
 	// A short read drains a stream socket (epoll(7)), which saves the read that returns EAGAIN.
 	s.drained = !done || in.to > 0 && in.to < readBuffer && events&readPastShort == 0

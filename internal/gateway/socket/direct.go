@@ -63,7 +63,7 @@ func (c *Conn) direct() bool { return c.raw != nil || c.polled != nil }
 
 // awaitInput is reader.wait with one system call less.
 func (c *Conn) awaitInput() error {
-	r := &c.in
+	r := &c.in.reader
 	if !c.direct() || r.to > r.from {
 		return r.wait(c.net)
 	}
@@ -101,7 +101,7 @@ func (c *Conn) writeBatch(f *batch) bool {
 	} else if c.polled != nil { // a MemoryConn
 		f.sent, _ = c.net.Write(f.buf)
 	}
-	c.written.Add(int64(f.sent))
+	c.traffic.written.Add(int64(f.sent))
 	c.sockets.hub.metrics.bytesOut.Add(float64(f.sent))
 	if f.sent == len(f.buf) {
 		return true

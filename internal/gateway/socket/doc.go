@@ -2,8 +2,9 @@
 //
 // Hub is every connection of the node, for those who speak to clients: the
 // actors' host and the history writer. Sockets takes new connections. A Conn is
-// one connection: its reading goroutine (conn.go, conn_read.go, conn_handle.go,
-// conn_report.go) owns it. On Linux a plain TCP connection is parked while it is
+// one connection (conn.go). Its reading goroutine owns its input (conn_read.go, conn_handle.go,
+// conn_report.go), and a mutex guards its output (writer.go) and its deadlines (conn_deadlines.go).
+// On Linux a plain TCP connection is parked while it is
 // idle, and a poller becomes its reading goroutine when input arrives
 // (poller_linux.go, descriptor_linux.go). Code on that goroutine must call
 // Conn.mayBlock before it waits. Writes are made by a

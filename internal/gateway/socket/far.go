@@ -24,7 +24,7 @@ func (c *Conn) takeFar(f *wire.Frame) {
 func (c *Conn) pushFar(p *pending, change *presence.Change) {
 	for i := range change.Near {
 		if change.Full || change.Near[i].Entered {
-			c.meet(p, change.Near[i].Position.User)
+			c.out.meet(p, change.Near[i].Position.User)
 		}
 	}
 	if p.far == nil {
@@ -46,7 +46,7 @@ func (c *Conn) takeFarPage(p *pending) *presence.Change {
 	if p.far.empty() {
 		p.far = nil
 	}
-	c.framesOut++
+	c.out.framesOut++
 	c.noteSent("far", noNote)
 	return page
 }

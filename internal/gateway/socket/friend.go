@@ -11,7 +11,7 @@ import (
 // takeFriend does something about a user, or about a stranger.
 func (c *Conn) takeFriend(f *wire.Frame) {
 	p := &c.sockets.ports
-	if c.most.Friends.Take(c.sockets.hub.clock(), edge.Befriending, 1) > 0 {
+	if c.in.most.Friends.Take(c.sockets.hub.clock(), edge.Befriending, 1) > 0 {
 		c.fail(f, tooOften(f))
 		return
 	}

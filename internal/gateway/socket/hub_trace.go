@@ -264,11 +264,11 @@ func (c *Conn) look(device presence.DeviceID) ConnLook {
 	defer c.mu.Unlock()
 	l := ConnLook{
 		Conn: c.id, Device: device,
-		Since: edge.Millis(hub.began) + presence.Millis(c.since)*1000, Heard: edge.Millis(hub.began) + presence.Millis(c.heard.Load()/1e6),
-		FramesIn: c.framesIn.Load(), FramesOut: c.framesOut, BytesOut: c.written.Load(),
-		Pinged: c.pinged != 0, Closing: c.phase >= closing,
+		Since: edge.Millis(hub.began) + presence.Millis(c.since)*1000, Heard: edge.Millis(hub.began) + presence.Millis(c.traffic.heard.Load()/1e6),
+		FramesIn: c.traffic.framesIn.Load(), FramesOut: c.out.framesOut, BytesOut: c.traffic.written.Load(),
+		Pinged: c.due.pinged != 0, Closing: c.phase >= closing,
 	}
-	if p := c.pending; p != nil {
+	if p := c.out.pending; p != nil {
 		l.Queue = p.count + p.view.waiting
 		if p.acks {
 			l.Queue++

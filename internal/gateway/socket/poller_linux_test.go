@@ -289,18 +289,12 @@ func TestDescriptor_AClosedOneLeavesItsNumberAlone(t *testing.T) {
 func TestGW17_APanicOnThePollerEndsOneConnection(t *testing.T) {
 	s := singlePoller(t, nil)
 	alice, bob := s.parked("alice"), s.parked("bob")
-	alice.server.mu.Lock()
-	most := alice.server.conn.most
-	alice.server.conn.most = nil
-	alice.server.mu.Unlock()
+	s.live.explode.Store(true)
 	alice.send(fixFrame(1))
 	require.Equal(t, 4103, closeCode(t, alice))
 	bob.send(fixFrame(1))
 	bob.awaitAck(1)
 	require.EqualValues(t, 1, testutil.ToFloat64(s.hub.metrics.panics))
-	alice.server.conn.mu.Lock()
-	defer alice.server.conn.mu.Unlock()
-	alice.server.conn.most = most // for the end of the connection
 }
 
 func TestGW17_StopClosesPollersAndParkedConnections(t *testing.T) {

@@ -217,17 +217,17 @@ func (s *Sockets) adopt(nc net.Conn, early []byte, forwarded bool) *Conn {
 	}
 	s.prepare(nc)
 	now := hub.clock()
-	c := &Conn{sockets: s, net: nc, id: presence.ConnID(hub.connIDs.Add(1)), deadline: now + hub.cfg.ConnectWithin, since: uint32(now / time.Second)}
-	c.spoke.conn, c.forwarded = c, forwarded
+	c := &Conn{sockets: s, net: nc, id: presence.ConnID(hub.connIDs.Add(1)), since: uint32(now / time.Second)}
+	c.spoke.conn, c.forwarded, c.due.phaseEnd = c, forwarded, now+hub.cfg.ConnectWithin
 	c.useDescriptor()
 	c.in.give(early)
-	c.heard.Store(int64(now))
+	c.traffic.heard.Store(int64(now))
 	hub.conns.put(c.id, c)
 	c.count(1)
 	hub.crowd.count(hub.open.Load())
 	hub.metrics.upgrades.Inc()
 	c.mu.Lock() // others know it now, and may close it
-	hub.pulse.arm(c, c.deadline)
+	hub.pulse.arm(c, c.due.phaseEnd)
 	c.mu.Unlock()
 	if hub.ctx.Err() != nil { // Stop may have looked before the connection was there
 		c.kill()

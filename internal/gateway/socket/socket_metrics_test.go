@@ -168,7 +168,7 @@ func TestGW9_OnlyACloseFrameThatWaitsPreventsGathering(t *testing.T) {
 		const wait = 20 * time.Millisecond
 		waited := func(final []byte) time.Duration {
 			began := time.Now()
-			(&Conn{pending: &pending{final: final}}).gather(wait)
+			(&Conn{out: output{pending: &pending{final: final}}}).gather(wait)
 			return time.Since(began)
 		}
 		frame := appendClose(nil, presence.Draining, "")

@@ -231,6 +231,7 @@ type stageLive struct {
 	durable  bool          // every batch is durable at once
 	hold     chan struct{} // Report waits for it
 	prompt   atomic.Int64  // calls that a poller made
+	explode  atomic.Bool   // the next TryReport panics
 }
 
 func (l *stageLive) note(format string, args ...any) {
@@ -301,6 +302,9 @@ func (l *stageLive) overloaded() bool {
 }
 
 func (l *stageLive) TryReport(b *presence.Batch) bool {
+	if l.explode.Swap(false) {
+		panic("stage")
+	}
 	if l.overloaded() {
 		return false
 	}

@@ -428,7 +428,7 @@ func TestGW10_FirstPings(t *testing.T) {
 		s.connected(presence.PublicID(fmt.Sprintf("u%d", i)))
 	}
 	var silent []time.Duration
-	s.hub.conns.each(func(c *Conn) { silent = append(silent, s.hub.clock()-time.Duration(c.heard.Load())) })
+	s.hub.conns.each(func(c *Conn) { silent = append(silent, s.hub.clock()-time.Duration(c.traffic.heard.Load())) })
 	slices.Sort(silent)
 	require.Len(t, silent, n)
 	require.Greater(t, silent[n-1]-silent[0], 20*time.Minute)

@@ -25,7 +25,7 @@ func (c *Conn) takeStrangers(f *wire.Frame) {
 	if c.pools != nil {
 		pools = *c.pools
 	}
-	c.strangerState().storing = true
+	c.out.strangerState().storing = true
 	c.mu.Unlock()
 	begin, err := port.OptIn(ctx, c.user, change, pools)
 	if err != nil {
@@ -43,7 +43,7 @@ func (c *Conn) takeStrangers(f *wire.Frame) {
 func (c *Conn) endStoring(optedOut bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := c.lookout
+	s := c.out.lookout
 	early := s.early
 	s.storing, s.early, s.owed = false, nil, s.owed || optedOut
 	if early != nil && c.phase == open {
@@ -71,29 +71,29 @@ type lookout struct {
 	owed    bool              // no frame has followed the answer to an opt-out yet
 }
 
-// strangerState returns c.lookout, which it creates if necessary. The caller holds c.mu.
-func (c *Conn) strangerState() *lookout {
-	if c.lookout == nil {
-		c.lookout = new(lookout)
+// strangerState returns o.lookout, which it creates if necessary.
+func (o *output) strangerState() *lookout {
+	if o.lookout == nil {
+		o.lookout = new(lookout)
 	}
-	return c.lookout
+	return o.lookout
 }
 
 // tellStrangers queues what the user is shown of strangers; of several only the last is
 // sent. The caller holds c.mu.
 func (c *Conn) tellStrangers(l *presence.Lookout) {
-	if s := c.lookout; s != nil && s.storing && l != nil {
+	if s := c.out.lookout; s != nil && s.storing && l != nil {
 		if !l.On {
 			s.early = l
 			return
 		}
 		s.early = nil
 	}
-	if c.viewing&background != 0 {
-		c.strangerState().known = l
+	if c.out.viewing&background != 0 {
+		c.out.strangerState().known = l
 		return
 	}
-	c.waiting().strangers = l
+	c.out.waiting().strangers = l
 	c.wake()
 }
 
@@ -103,22 +103,22 @@ func (c *Conn) takeLookout(f *batch, p *pending) {
 	if p.strangers = nil; l == nil {
 		return
 	}
-	before := c.strangerState().known
+	before := c.out.strangerState().known
 	full := before == nil || before.On != l.On
-	if endsAgain := !full && !l.On && !c.lookout.owed; endsAgain {
+	if endsAgain := !full && !l.On && !c.out.lookout.owed; endsAgain {
 		return
 	}
-	c.lookout.version++
-	c.lookout.owed = false
+	c.out.lookout.version++
+	c.out.lookout.owed = false
 	near, gone := l.Near, []presence.StrangerID(nil)
 	if !full {
 		near, gone = changedStrangers(before.Near, l.Near)
 	}
-	c.lookout.known = l
+	c.out.lookout.known = l
 	f.buf = appendText(f.buf, func(b []byte) []byte {
-		return wire.AppendStrangers(b, c.lookout.version, full, l, near, gone)
+		return wire.AppendStrangers(b, c.out.lookout.version, full, l, near, gone)
 	})
-	c.framesOut++
+	c.out.framesOut++
 	c.noteSent("strangers", noNote)
 }
 

@@ -19,6 +19,28 @@ import (
 // cannot be conflated, so a client that leaves more unread is closed as slow.
 const maxEvents = 64
 
+// output is what waits for a client, and what the client has been told. Conn.mu guards it, since
+// actors, the history writer, the pulse and the reading goroutine all add to it.
+type output struct {
+	pending   *pending // what waits to be written; nil if nothing does
+	held      *held    // news of rooms that waits for an answer; nil = none has to
+	framesOut uint32
+	flushing  bool // a flush is queued or running
+	viewing   viewing
+
+	hadSOS   bool     // the client has been told of an SOS
+	ownSOS   bool     // its user's SOS is active
+	version  uint64   // v of the last friends frame
+	met      []uint64 // who was shown to the client: hashes of their ids, in order
+	nameless []unmet  // was shown, without a name as these could not be read
+	lookout  *lookout // nil = the client has neither asked for strangers nor been told of any
+
+	acks     acks
+	ackDelay time.Duration // how long the client lets an ack wait; see commitShare
+	ackPaced bool          // the ackPacer has it
+	delayed  bool          // a fix with a CommitDelay is not durable yet
+}
+
 // pending is what waits to be written to one client. It exists only while
 // something does.
 type pending struct {
@@ -84,22 +106,21 @@ func endText(b []byte, at int) []byte {
 	return b
 }
 
-// waiting returns what waits for the client, made now if nothing did. The
-// caller holds c.mu and calls wake.
-func (c *Conn) waiting() *pending {
-	if c.pending == nil {
-		c.pending = pendings.Get().(*pending)
+// waiting returns what waits for the client, made now if nothing did. The caller calls Conn.wake.
+func (o *output) waiting() *pending {
+	if o.pending == nil {
+		o.pending = pendings.Get().(*pending)
 	}
-	return c.pending
+	return o.pending
 }
 
 // drop forgets what waits.
-func (c *Conn) drop() {
-	p := c.pending
+func (o *output) drop() {
+	p := o.pending
 	if p == nil {
 		return
 	}
-	c.pending = nil
+	o.pending = nil
 	p.makeRoom()
 	p.view.reset()
 	events, final := p.events[:0], p.final[:0]
@@ -112,10 +133,10 @@ func (c *Conn) drop() {
 
 // wake schedules a flush if there is none. The caller holds c.mu.
 func (c *Conn) wake() {
-	if c.flushing || c.phase == dead {
+	if c.out.flushing || c.phase == dead {
 		return
 	}
-	c.flushing = true
+	c.out.flushing = true
 	hub := c.sockets.hub
 	hub.work.Add(1)                          // not 0 before: the connection is counted until it ends
 	if !c.direct() || hub.cfg.Coalesce > 0 { // the flush would leave the pool at once
@@ -130,7 +151,7 @@ func (c *Conn) post(build func([]byte) []byte) {
 	if c.phase >= closing {
 		return
 	}
-	p := c.waiting()
+	p := c.out.waiting()
 	if p.count >= maxEvents {
 		c.closeLocked(presence.Slow, "The client left more than 64 replies and notices unread.")
 		return
@@ -176,7 +197,7 @@ func (c *Conn) offer(add func(*pending)) (room <-chan struct{}) {
 	if c.phase >= closing {
 		return nil
 	}
-	p := c.waiting()
+	p := c.out.waiting()
 	if c.hasRoom(p) {
 		add(p)
 		p.count++
@@ -204,12 +225,12 @@ func (c *Conn) push(change *presence.Change) {
 	if c.phase != open {
 		return
 	}
-	far := change.Far != nil && c.viewing.admits(awaitsFar, change.Far.Full)
-	near := c.viewing.admits(awaitsFriends, change.Full)
+	far := change.Far != nil && c.out.viewing.admits(awaitsFar, change.Far.Full)
+	near := c.out.viewing.admits(awaitsFriends, change.Full)
 	if !far && !near && change.Self == nil {
 		return
 	}
-	p := c.waiting()
+	p := c.out.waiting()
 	if far {
 		c.pushFar(p, change.Far)
 	}
@@ -219,8 +240,8 @@ func (c *Conn) push(change *presence.Change) {
 	if near {
 		c.pushNear(p, change)
 	}
-	if p.view.empty() && len(p.unmet) == 0 && p.news.empty() && p.rooms.empty() && p.strangers == nil && p.self == nil && p.far == nil && p.count == 0 && !p.acks && !c.flushing {
-		c.drop()
+	if p.view.empty() && len(p.unmet) == 0 && p.news.empty() && p.rooms.empty() && p.strangers == nil && p.self == nil && p.far == nil && p.count == 0 && !p.acks && !c.out.flushing {
+		c.out.drop()
 		return
 	}
 	c.wake()
@@ -230,7 +251,7 @@ func (c *Conn) push(change *presence.Change) {
 func (c *Conn) pushNear(p *pending, change *presence.Change) {
 	for i := range change.Near {
 		if change.Full || change.Near[i].Entered {
-			c.meet(p, change.Near[i].Position.User)
+			c.out.meet(p, change.Near[i].Position.User)
 		}
 	}
 	if n := p.view.apply(change); n > 0 {
@@ -253,11 +274,11 @@ func (c *Conn) notify(n presence.Notice) {
 		c.post(wire.AppendOffers)
 	case n.Kind == presence.Alerted:
 		c.noteAlert(n.Alert)
-		c.meet(c.waiting(), n.Alert.User)
+		c.out.meet(c.out.waiting(), n.Alert.User)
 		c.post(func(b []byte) []byte { return wire.AppendAlert(b, n.Alert) })
 	default:
 		if !n.Stranger {
-			c.meet(c.waiting(), n.User)
+			c.out.meet(c.out.waiting(), n.User)
 		}
 		c.post(func(b []byte) []byte { return wire.AppendNotice(b, n) })
 	}
@@ -269,8 +290,8 @@ func (c *Conn) acknowledge(seq uint64) {
 	if c.phase != open {
 		return
 	}
-	p := c.waiting()
-	p.ack, p.acks, c.ackBy = seq, true, 0
+	p := c.out.waiting()
+	p.ack, p.acks, c.due.ackBy = seq, true, 0
 	c.sockets.hub.acks.add(c)
 }
 
@@ -325,10 +346,10 @@ func (c *Conn) flushWith(f *batch) {
 func (c *Conn) stopFlush() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.flushing = false
-	if c.pending != nil {
-		c.pending.makeRoom()
-		c.pending = nil
+	c.out.flushing = false
+	if c.out.pending != nil {
+		c.out.pending.makeRoom()
+		c.out.pending = nil
 	}
 	c.closeLocked(presence.Internal, "")
 }
@@ -336,7 +357,7 @@ func (c *Conn) stopFlush() {
 // gather waits for more changes of the view, unless something else waits too.
 func (c *Conn) gather(wait time.Duration) {
 	c.mu.Lock()
-	p := c.pending
+	p := c.out.pending
 	alone := p != nil && p.count == 0 && !p.acks && len(p.final) == 0
 	c.mu.Unlock()
 	if alone {
@@ -391,15 +412,15 @@ type page struct {
 func (c *Conn) takeWaiting(f *batch) (took page) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p := c.pending
+	p := c.out.pending
 	if p == nil || c.phase == dead {
 		if len(f.buf) == 0 {
-			c.flushing = false
+			c.out.flushing = false
 		}
 		return page{}
 	}
-	if len(c.nameless) > 0 && c.sockets.hub.named() {
-		p.unmet, c.nameless = append(p.unmet, c.nameless...), nil
+	if len(c.out.nameless) > 0 && c.sockets.hub.named() {
+		p.unmet, c.out.nameless = append(p.unmet, c.out.nameless...), nil
 	}
 	if p.greeting > 0 {
 		f.buf = append(f.buf, p.events[:p.greeting]...)
@@ -411,19 +432,19 @@ func (c *Conn) takeWaiting(f *batch) (took page) {
 		return took
 	}
 	f.buf = append(f.buf, p.events...)
-	c.framesOut += uint32(p.count)
+	c.out.framesOut += uint32(p.count)
 	p.events, p.count = p.events[:0], 0
 	p.makeRoom()
 	c.takeNews(f, p)
 	var frames int
 	if f.buf, frames = p.rooms.take(f.buf, c.sockets.hub.cfg.FlushBytes); frames > 0 {
-		c.framesOut += uint32(frames)
+		c.out.framesOut += uint32(frames)
 		c.noteSent("room", noNote)
 	}
 	c.takeLookout(f, p)
 	c.takeSelf(f, p)
-	if c.ackBy != 0 {
-		p.ack, p.acks, c.ackBy = c.acks.sent, true, 0
+	if c.due.ackBy != 0 {
+		p.ack, p.acks, c.due.ackBy = c.out.acks.sent, true, 0
 	}
 	if p.acks {
 		seq, next := p.ack, c.sockets.hub.cfg.FixInterval.Seconds()
@@ -431,28 +452,28 @@ func (c *Conn) takeWaiting(f *batch) (took page) {
 		f.buf, at = beginText(f.buf)
 		f.buf = endText(wire.AppendAck(f.buf, seq, next), at)
 		p.acks = false
-		c.framesOut++
+		c.out.framesOut++
 		c.noteSent("ack", noNote)
 	}
 	took.viewed = !p.view.empty()
 	took.full, f.near, f.gone = p.view.take(wire.PageEntries, f.near[:0], f.gone[:0])
 	if took.viewed {
-		c.version++
-		c.framesOut++
+		c.out.version++
+		c.out.framesOut++
 		c.noteSent("friends", func() string { return viewNote(took.full, len(f.near), len(f.gone)) })
 	}
-	took.version = c.version
+	took.version = c.out.version
 	took.far = c.takeFarPage(p)
 	if took.more = !p.view.empty() || !p.rooms.empty() || p.far != nil; !took.more {
 		f.buf = append(f.buf, p.final...)
 		if len(p.final) > 0 {
 			f.final = true
-			c.framesOut++
+			c.out.framesOut++
 		}
-		c.drop()
+		c.out.drop()
 	}
 	if !took.more && !took.viewed && took.far == nil && len(f.buf) == 0 { // all that waited took itself back
-		c.flushing = false
+		c.out.flushing = false
 	}
 	return took
 }
@@ -475,7 +496,7 @@ func (f *batch) friends(version uint64, full bool) {
 // wrote does what follows a successful write.
 func (c *Conn) wrote(f *batch) {
 	hub := c.sockets.hub
-	c.wroteAt.Store(int64(hub.clock()))
+	c.traffic.wroteAt.Store(int64(hub.clock()))
 	if len(f.fresh) > 0 {
 		now := micros(hub.cfg.Now())
 		for _, born := range f.fresh {
@@ -515,7 +536,7 @@ func (c *Conn) write(b []byte) bool {
 	_ = c.net.SetWriteDeadline(moved.Add(look))
 	for {
 		n, err := c.net.Write(b[:min(len(b), writeChunk)])
-		c.written.Add(int64(n))
+		c.traffic.written.Add(int64(n))
 		hub.metrics.bytesOut.Add(float64(n))
 		if b = b[n:]; err == nil {
 			if len(b) == 0 {
@@ -551,9 +572,9 @@ func (c *Conn) stopWriting(code presence.CloseCode) {
 		c.code = code
 		c.phase = closing
 	}
-	c.flushing = false
+	c.out.flushing = false
 	c.release()
-	c.drop()
+	c.out.drop()
 	c.mu.Unlock()
 	c.hangUp()
 }

@@ -79,11 +79,11 @@ func (n *news) take(b []byte) (_ []byte, frames int) {
 // tellMe queues what has changed of the user's own settings and people. The caller
 // holds c.mu.
 func (c *Conn) tellMe(m *presence.Me) {
-	p := c.waiting()
+	p := c.out.waiting()
 	p.news.apply(m)
 	for i := range m.Rows {
 		if !m.Rows[i].Removed && m.Rows[i].Greeting == nil {
-			c.meet(p, m.Rows[i].User)
+			c.out.meet(p, m.Rows[i].User)
 		}
 	}
 	if len(p.news.Rows) > maxRows {
@@ -100,6 +100,6 @@ func (c *Conn) takeNews(f *batch, p *pending) {
 	}
 	var frames int
 	f.buf, frames = p.news.take(f.buf)
-	c.framesOut += uint32(frames)
+	c.out.framesOut += uint32(frames)
 	c.noteSent("me", noNote)
 }

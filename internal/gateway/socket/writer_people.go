@@ -23,17 +23,17 @@ const (
 var metSeed = maphash.MakeSeed()
 
 // meet has the client told who user is before the next frame, if it was not told yet.
-// Only frames that show somebody for the first time come here. The caller holds c.mu.
-func (c *Conn) meet(p *pending, user presence.PublicID) {
+// Only frames that show somebody for the first time come here.
+func (o *output) meet(p *pending, user presence.PublicID) {
 	hash := maphash.String(metSeed, string(user))
-	i, found := slices.BinarySearch(c.met, hash)
+	i, found := slices.BinarySearch(o.met, hash)
 	if found {
 		return
 	}
-	if len(c.met) >= mostMet {
-		c.met, i = nil, 0
+	if len(o.met) >= mostMet {
+		o.met, i = nil, 0
 	}
-	c.met = slices.Insert(c.met, i, hash)
+	o.met = slices.Insert(o.met, i, hash)
 	p.unmet = append(p.unmet, unmet{user: user})
 }
 
@@ -46,8 +46,8 @@ type unmet struct {
 
 // meetAgain has the client told of a new name or colour. The caller holds c.mu.
 func (c *Conn) meetAgain(user presence.PublicID) {
-	p := c.waiting()
-	c.meet(p, user)
+	p := c.out.waiting()
+	c.out.meet(p, user)
 	i := slices.IndexFunc(p.unmet, func(u unmet) bool { return u.user == user })
 	if i < 0 {
 		i, p.unmet = len(p.unmet), append(p.unmet, unmet{user: user})
@@ -93,7 +93,7 @@ func (c *Conn) introduce(f *batch, all []unmet) {
 	f.buf = appendText(f.buf, func(b []byte) []byte { return wire.AppendPeople(b, people) })
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.framesOut++
+	c.out.framesOut++
 	c.noteSent("people", noNote)
 }
 
@@ -104,9 +104,9 @@ func (h *Hub) named() bool { return h.clock() >= time.Duration(h.cardsFrom.Load(
 func (c *Conn) leaveNameless(all []unmet) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.nameless) >= mostMet { // the next full view brings them
-		c.nameless, c.met = nil, nil
+	if len(c.out.nameless) >= mostMet { // the next full view brings them
+		c.out.nameless, c.out.met = nil, nil
 		return
 	}
-	c.nameless = append(c.nameless, all...)
+	c.out.nameless = append(c.out.nameless, all...)
 }

@@ -72,8 +72,8 @@ func TestGW11_NamesComeBeforeWhomTheyName(t *testing.T) {
 func TestMeet_Bounds(t *testing.T) {
 	c, p := &Conn{}, &pending{}
 	for i := range 3 * mostMet {
-		c.meet(p, presence.PublicID([]byte{byte('a' + i%26), byte('a' + i/26%26), byte('a' + i/676%26), byte('a' + i/17576)}))
+		c.out.meet(p, presence.PublicID([]byte{byte('a' + i%26), byte('a' + i/26%26), byte('a' + i/676%26), byte('a' + i/17576)}))
 	}
 	require.Len(t, p.unmet, 3*mostMet)
-	require.LessOrEqual(t, len(c.met), mostMet)
+	require.LessOrEqual(t, len(c.out.met), mostMet)
 }

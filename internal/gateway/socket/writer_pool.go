@@ -22,7 +22,7 @@ type writerPool struct {
 	most int             // limit of running
 
 	mu         sync.Mutex
-	head, tail *Conn // linked by nextFlush; Conn.flushing keeps a connection from being queued twice
+	head, tail *Conn // linked by nextFlush; output.flushing keeps a connection from being queued twice
 	queued     int
 	running    int
 	spare      []chan bool // true resumes a writer, false ends it

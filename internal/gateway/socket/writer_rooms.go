@@ -166,7 +166,7 @@ func (r *roomNews) take(b []byte, most int) (_ []byte, frames int) {
 func (c *Conn) meetPeers(p *pending, n *presence.RoomNews) {
 	meet := func(user presence.PublicID) {
 		if !user.Guest() {
-			c.meet(p, user)
+			c.out.meet(p, user)
 		}
 	}
 	meetAbsent := func(m *presence.RoomPeer) {
