@@ -65,8 +65,6 @@ type Geofences interface {
 	Geofences(ctx context.Context, user presence.UserID) ([]presence.OwnPlace, error)
 	// DeleteGeofence returns ErrNotFound if there is none.
 	DeleteGeofence(ctx context.Context, user presence.UserID, id presence.PlaceID) error
-	// Visits returns the places at which friends who share exactly with the viewer were last.
-	Visits(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]Visit, error)
 	// TakeCrossings returns the last arrival and departure at each place of which the viewer
 	// was told after since, unless it has returned them for this device before.
 	// It omits suspended friends, and those who have not shared exactly ever since.
@@ -93,7 +91,7 @@ type PendingCrossings interface {
 
 // FriendPlaces reads the places of the friends in a view.
 type FriendPlaces interface {
-	// VisitsOf is Geofences.Visits for the given friends only.
+	// VisitsOf returns the places at which the given friends were last, if they share exactly with the viewer.
 	VisitsOf(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) ([]Visit, error)
 	// PlacesOf returns the geofences of some users. It ignores friendships and shares.
 	// Each user's smallest geofence comes first. Since is when the circle was set.

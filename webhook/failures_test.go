@@ -22,6 +22,8 @@ func (brokenQueries) Told(context.Context, presence.UserID, int) ([]store.Near, 
 	return nil, errQuery
 }
 
+func (brokenQueries) ViewHomes(context.Context) ([]store.Home, error) { return nil, errQuery }
+
 func (brokenQueries) Repeat(context.Context, int, presence.Millis) (bool, error) {
 	return false, errQuery
 }

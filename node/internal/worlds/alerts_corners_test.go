@@ -60,7 +60,7 @@ func TestAlerts_SinceDoesNotRevealATimeOfHiding(t *testing.T) {
 		w.stay(bob, map[bool]float64{true: 5, false: 2}[goesOut])
 		w.stay(bob, 2)
 		bob.share("", presence.Exact, 0, nil)
-		v, err := w.db.Visits(t.Context(), ann.id, w.now())
+		v, err := w.visits(ann.id)
 		require.NoError(t, err)
 		return v[0].Since != 0
 	}

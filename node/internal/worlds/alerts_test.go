@@ -166,6 +166,17 @@ func (w *alertWorld) heard(u *lastUser) string {
 	return describeAlerts(w.frames[u.id])
 }
 
+// visits returns the places of all friends of a viewer.
+func (w *alertWorld) visits(viewer presence.UserID) ([]store.Visit, error) {
+	r, err := w.db.Friends(w.t.Context(), viewer)
+	require.NoError(w.t, err)
+	var names []presence.PublicID
+	for _, f := range r.Friends {
+		names = append(names, f.Public)
+	}
+	return w.db.VisitsOf(w.t.Context(), viewer, names, w.now())
+}
+
 // pushed empties the push queues, and returns their alerts by receiver.
 func (w *alertWorld) pushed() map[presence.UserID][]presence.Alert {
 	all := map[presence.UserID][]presence.Alert{}
@@ -210,7 +221,7 @@ func TestAlerts_OnlyWitnessesLearnOfPlaces(t *testing.T) {
 
 			w.stay(bob, 2)
 			for name, u := range friends {
-				visits, err := w.db.Visits(t.Context(), u.id, w.now())
+				visits, err := w.visits(u.id)
 				require.NoError(t, err)
 				told := len(visits) == 1 && visits[0].Since != 0
 				require.Equal(t, name == "exact" || far && name == "distant", told, name)

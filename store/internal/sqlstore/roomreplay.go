@@ -17,7 +17,8 @@ const overdueFor = presence.Millis(24 * 3600 * 1000)
 // overdue is true of a room r whose deadline lies before its end, and is pending.
 const overdue = "EXISTS (SELECT 1 FROM room_actor WHERE room = r.id AND wake > 0 AND wake <= r.until)"
 
-// ResumeRoomActor answers a Load. ErrNotFound as for LoadRoomActor.
+// ResumeRoomActor answers a Load with a state that no earlier tenure can change afterwards.
+// ErrNotFound if the room is gone or has another tenure.
 func (db *DB) ResumeRoomActor(ctx context.Context, l roomactor.Load) (a roomactor.Loaded, err error) {
 	err = db.backend.Write(ctx, Write{Lock: OneRow}, func(ctx context.Context, tx Tx) error {
 		a, err = resumeActor(ctx, tx, l)
@@ -41,7 +42,7 @@ func resumeActor(ctx context.Context, tx Tx, l roomactor.Load) (a roomactor.Load
 	return a, err
 }
 
-// UpdateRoomActor carries out a Save. ErrNotFound as for SaveRoomActor.
+// UpdateRoomActor carries out a Save. ErrNotFound as for ResumeRoomActor, and if a greater Seq was saved.
 func (db *DB) UpdateRoomActor(ctx context.Context, s roomactor.Save) error {
 	set := "version = ?3, numbered = ?3, wake = ?4, handled = ?5, acted = ?6"
 	args := []any{int64(s.Room), int64(s.Tenure), actorVersion(s.Tenure, s.Seq), int64(s.Wake), int64(s.Handled), int64(s.Acted)}

@@ -37,19 +37,6 @@ func (db *DB) SidesOf(ctx context.Context, users []presence.PublicID) ([]store.V
 		db.fromNamedPlaces()+" ORDER BY u.public, g.radius, g.id", publicIDs(users))
 }
 
-// Visits implements store.Geofences.
-func (db *DB) Visits(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]store.Visit, error) {
-	var friends []friend
-	if err := db.readBatch(ctx, db.readFriends(viewer, &friends)); err != nil {
-		return nil, err
-	}
-	names := make([]presence.PublicID, len(friends))
-	for i := range friends {
-		names[i] = friends[i].Public
-	}
-	return db.VisitsOf(ctx, viewer, names, now)
-}
-
 // VisitsOf implements store.FriendPlaces.
 func (db *DB) VisitsOf(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) (visits []store.Visit, err error) {
 	type row struct {
