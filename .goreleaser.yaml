@@ -11,7 +11,7 @@ builds:
     goarch: [amd64, arm64]
 archives:
   - wrap_in_directory: true
-    files: [LICENSE, {src: bin/THIRD-PARTY-NOTICES, strip_parent: true}, "*.md", actors/GLOSSARY.md, actors/reaper/README.md, "store/*/README.md", docs, configs, "examples/*.m*", examples/kotlin]
+    files: [LICENSE, {src: bin/THIRD-PARTY-NOTICES, strip_parent: true}, "*.md", actors/GLOSSARY.md, actors/reaper/README.md, "internal/store/*/README.md", docs, configs, "examples/*.m*", examples/kotlin]
 nfpms:
   - formats: [deb]
     description: Live-location server that shows people the friends near them

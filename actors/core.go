@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/actor/life/calls"
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // Core is the whole of an actor's behaviour. now is the server's clock.

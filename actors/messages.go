@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // Message is anything that an actor can be sent. Commands are imperative,

@@ -17,8 +17,8 @@ import (
 	"github.com/kith-nearby/kith/internal/feed/feedtest"
 	"github.com/kith-nearby/kith/internal/feed/publisher"
 	feedring "github.com/kith-nearby/kith/internal/feed/ring"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 func openFeedPublisher(b *testing.B, r *feedtest.Ring, node string) *publisher.Publisher {

@@ -13,9 +13,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
+	"github.com/kith-nearby/kith/internal/webhook"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/webhook"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // orderedReceiver counts events, and fails unless each pair's are numbered 1, 2, 3, …

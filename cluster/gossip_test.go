@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/internal/registry"
 )
 
 func gossipWith(t *testing.T, c Config, name string, epoch uint64) *gossiper {

@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // memberList is a memberlist.Memberlist. With that type in Members, every package that can reach

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // meta is what a process says of itself in gossip, as JSON of at most 512 bytes.

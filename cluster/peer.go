@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // peer is another node, for as long as it is a member.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/internal/registry"
 )
 
 // DeathAfter is the least time for which a member is silent before gossip declares it dead.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/internal/registry"
 )
 
 func TestM11_APresumedDeathIsTakenBackOnlyWhileGossipShowsTheMember(t *testing.T) {

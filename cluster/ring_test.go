@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 func ringMember(name string, epoch uint64) Member {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // MaxOthers is how many other instances have a number at a time.

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/sys/rawio"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // window is how much a node sends before the other one has taken any of it, in bytes.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // Member is an instance that gossip has shown.

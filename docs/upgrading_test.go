@@ -14,7 +14,7 @@ func TestUpgrading_lists_the_schemas_of_this_release(t *testing.T) {
 	newest := regexp.MustCompile(`(?m)^\| [\d.]+ \|[^|]*\| (\d+) \| (\d+) \|`).FindStringSubmatch(readFile(t, "upgrading.md"))
 	require.NotNil(t, newest, "upgrading.md has no table of releases")
 	for i, database := range []string{"sqlite", "postgres"} {
-		migrations, err := filepath.Glob("../store/" + database + "/migrations/*.sql")
+		migrations, err := filepath.Glob("../internal/store/" + database + "/migrations/*.sql")
 		require.NoError(t, err)
 		require.NotEmpty(t, migrations)
 		number, _, _ := strings.Cut(filepath.Base(migrations[len(migrations)-1]), "_")

@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/node/alerts"
+	"github.com/kith-nearby/kith/internal/node/live"
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/webhook"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/node/internal/alerts"
-	"github.com/kith-nearby/kith/node/internal/live"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/webhook"
 )
 
 // openRecorder precedes the actors, so that it stores their last observations when the node stops.

@@ -7,9 +7,9 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/node/app"
+	"github.com/kith-nearby/kith/internal/node/durablestore"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/node/internal/app"
-	"github.com/kith-nearby/kith/node/internal/durablestore"
 	"github.com/kith-nearby/kith/presence"
 )
 

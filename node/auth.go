@@ -2,8 +2,8 @@ package node
 
 import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/node/auth"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/internal/auth"
 )
 
 // NewAuth makes the checker and signer of tokens. Its error lists all faults of the

@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/internal/doctor"
 )
 
 // The names in this file give the kith commands access to the doctor, which they cannot import.

@@ -7,7 +7,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/feed/publisher"
-	"github.com/kith-nearby/kith/node/internal/app"
+	"github.com/kith-nearby/kith/internal/node/app"
 )
 
 // openFeed starts the location feed, if it is configured. Outages of its servers and of

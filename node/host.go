@@ -11,11 +11,11 @@ import (
 	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
-	"github.com/kith-nearby/kith/node/internal/alerts"
-	"github.com/kith-nearby/kith/node/internal/app"
-	"github.com/kith-nearby/kith/node/internal/holds"
-	"github.com/kith-nearby/kith/node/internal/kinds"
-	"github.com/kith-nearby/kith/node/internal/loader"
+	"github.com/kith-nearby/kith/internal/node/alerts"
+	"github.com/kith-nearby/kith/internal/node/app"
+	"github.com/kith-nearby/kith/internal/node/holds"
+	"github.com/kith-nearby/kith/internal/node/kinds"
+	"github.com/kith-nearby/kith/internal/node/loader"
 	"github.com/kith-nearby/kith/presence"
 )
 

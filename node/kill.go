@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/node/internal/status"
+	"github.com/kith-nearby/kith/internal/node/status"
 )
 
 // farewell is how long clients may take to go from a node that quits.

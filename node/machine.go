@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 
-	"github.com/kith-nearby/kith/account"
+	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/changelog"
+	"github.com/kith-nearby/kith/internal/node/machine"
+	"github.com/kith-nearby/kith/internal/node/probe"
 	"github.com/kith-nearby/kith/internal/work/job"
-	"github.com/kith-nearby/kith/node/internal/machine"
-	"github.com/kith-nearby/kith/node/internal/probe"
 )
 
 // onMachine derives the options that Machine replaces.

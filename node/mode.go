@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/node/internal/membership"
-	"github.com/kith-nearby/kith/node/internal/status"
-	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/internal/node/membership"
+	"github.com/kith-nearby/kith/internal/node/status"
+	"github.com/kith-nearby/kith/internal/store"
 )
 
 // mode is all that differs between a node without Redis, one node with Redis and a node of a

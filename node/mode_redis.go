@@ -11,15 +11,15 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/ledger"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/node/internal/database"
-	"github.com/kith-nearby/kith/node/internal/doctor"
-	"github.com/kith-nearby/kith/node/internal/liveness"
-	"github.com/kith-nearby/kith/node/internal/membership"
-	"github.com/kith-nearby/kith/node/internal/routing"
-	"github.com/kith-nearby/kith/node/internal/status"
+	"github.com/kith-nearby/kith/internal/node/database"
+	"github.com/kith-nearby/kith/internal/node/doctor"
+	"github.com/kith-nearby/kith/internal/node/liveness"
+	"github.com/kith-nearby/kith/internal/node/membership"
+	"github.com/kith-nearby/kith/internal/node/routing"
+	"github.com/kith-nearby/kith/internal/node/status"
+	"github.com/kith-nearby/kith/internal/registry"
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/redisbridge"
-	"github.com/kith-nearby/kith/registry"
-	"github.com/kith-nearby/kith/store"
 )
 
 // redisMode is a single node that uses Redis, for the registry and the location cache.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/kith-nearby/kith/internal/node/database"
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/internal/database"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 // OpenDatabase opens the database that store.url names.

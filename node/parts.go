@@ -13,11 +13,11 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/node/database"
+	"github.com/kith-nearby/kith/internal/node/https"
+	"github.com/kith-nearby/kith/internal/node/status"
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/node/internal/database"
-	"github.com/kith-nearby/kith/node/internal/https"
-	"github.com/kith-nearby/kith/node/internal/status"
-	"github.com/kith-nearby/kith/store"
 )
 
 // part starts one part of a node and returns how to end it.

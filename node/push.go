@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // pushPort returns nil if push is off.

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/node/actoradmin"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/node/internal/actoradmin"
 )
 
 // Keys returns up to limit keys of the stored actors of a durable kind, in the order of their bytes.

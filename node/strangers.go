@@ -3,10 +3,10 @@ package node
 import (
 	"context"
 
-	"github.com/kith-nearby/kith/account"
+	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/node/internal/listings"
-	"github.com/kith-nearby/kith/node/internal/loader"
+	"github.com/kith-nearby/kith/internal/node/listings"
+	"github.com/kith-nearby/kith/internal/node/loader"
 )
 
 // openListings starts the writer of the cells in which strangers are listed.

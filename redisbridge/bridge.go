@@ -12,9 +12,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/standin/network"
 	"github.com/kith-nearby/kith/internal/sys/resolve"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // Options of Open.

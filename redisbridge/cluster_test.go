@@ -11,8 +11,8 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/registry"
-	"github.com/kith-nearby/kith/registry/registrytest"
+	"github.com/kith-nearby/kith/internal/registry"
+	"github.com/kith-nearby/kith/internal/registry/registrytest"
 )
 
 const slots = 16384

@@ -7,9 +7,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/registry"
+	"github.com/kith-nearby/kith/internal/registry/registrytest"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
-	"github.com/kith-nearby/kith/registry/registrytest"
 )
 
 type opener = func(t *testing.T, cfg registry.Config) registrytest.Subject

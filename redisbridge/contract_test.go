@@ -11,10 +11,10 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/registry"
+	"github.com/kith-nearby/kith/internal/registry/registrytest"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
-	"github.com/kith-nearby/kith/registry/registrytest"
 )
 
 // subject is a Bridge with what the contract's tests need to bring it into odd

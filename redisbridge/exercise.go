@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/sys/resolve"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // scratch returns a suffix for the stage, under which keys are covered by the stage's ACL

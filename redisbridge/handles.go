@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // The exported types hold their implementations in interfaces, so that no type of go-redis is

@@ -4,8 +4,8 @@ import (
 	"context"
 	"strconv"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 func (b *bridge) acquire(ctx context.Context, s *server, c registry.Acquire) (registry.Reply, error) {

@@ -3,8 +3,8 @@ package redisbridge
 import (
 	"strconv"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // decoder reads what a script or a command answered, and keeps the first fault:

@@ -3,8 +3,8 @@
 #
 #	build-at.sh OUT COMMIT [BUILD FLAG...] PACKAGE...
 #
-# It prints the directory that has them, OUT/at/HASH. The benchmarks and the code that starts their
-# servers come from this tree, so that both sides run the same workload.
+# It prints the directory that has them, OUT/at/HASH. The benchmarks are those of that commit,
+# because they use its internal packages. Check that a workload is the same before you compare its figures.
 set -eu
 out=$1 name=$2
 shift 2
@@ -18,14 +18,5 @@ tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
 
 git archive "$commit" | tar -x -C "$tree"
-for shared in bench internal/testkit/servers; do
-	rm -rf "${tree:?}/$shared"
-	mkdir -p "$tree/$shared"
-	cp -R "$shared/." "$tree/$shared"
-done
-
-"${GO:-go}" -C "$tree" build -o "$programs/" "$@" >&2 || {
-	echo "this tree's benchmarks do not build at $commit; AT must be the last release or a later commit" >&2
-	exit 1
-}
+"${GO:-go}" -C "$tree" build -o "$programs/" "$@" >&2
 echo "$programs"

@@ -8,28 +8,28 @@ run="${GO:-go} run ./internal/testkit/testrun -ci -- -vet=off -count 1 -timeout 
 # Each row is one batch, which should take about a minute at most.
 seeded=(
 	"KITH_WORLDS=500 $run ./actors/user -run '^TestU(1|6|14|15|19|26)_'"
-	"KITH_WORLDS=200 $run ./node/internal/worlds -run '^TestRoomWorlds'"
+	"KITH_WORLDS=200 $run ./internal/node/worlds -run '^TestRoomWorlds'"
 	"KITH_WORLDS=25 $run ./node/scenarios -run '^TestForbiddenPositions$'"
 	"KITH_WORLDS=25 $run ./node/scenarios -run '^TestIndirectLeaks$'"
 	"KITH_WORLDS=8 $run ./node/scenarios -run '^TestIndirectLeaksOnThreeNodes'"
 	"KITH_WORLDS=8 $run ./node/scenarios -run '^TestForbiddenPositionsOnThreeNodes'"
 	"KITH_WORLDS=4 $run ./node/scenarios -run '^TestDaysOnThreeNodes'"
 	"KITH_WORLDS=500 $run ./actors/actorstest -run '^TestC4_'"
-	"KITH_WORLDS=1000 $run ./actors/actorstest/stage -run '^TestHistories'"
+	"KITH_WORLDS=1000 $run ./internal/testkit/stage -run '^TestHistories'"
 	"KITH_CLUSTERS=1 $run ./node/scenarios -run '^TestCluster_PeopleSeeEachOtherWhileNodesDie'"
 	"KITH_WORLDS=5 $run ./sdk/scenarios -run '^TestScenarios//^seed_'"
-	"KITH_DUMPS=10 $run ./store/postgres -run '^TestG(1_Raced|2_Raced|9_)'"
-	"KITH_SOAK=1 $run ./store/sqlite -run '^TestContract' -rapid.checks 100"
+	"KITH_DUMPS=10 $run ./internal/store/postgres -run '^TestG(1_Raced|2_Raced|9_)'"
+	"KITH_SOAK=1 $run ./internal/store/sqlite -run '^TestContract' -rapid.checks 100"
 	"$run ./actors/host -rapid.checks 200"
 	"$run ./geo ./presence -rapid.checks 20000"
 )
 long=(
 	"KITH_SOAK=1 $run -parallel 4 ./node ./node/scenarios"
-	"KITH_SOAK=1 $run ./actors/actorstest/stage -run '^Test(Mutants|Lasting)'"
+	"KITH_SOAK=1 $run ./internal/testkit/stage -run '^Test(Mutants|Lasting)'"
 	"KITH_SOAK=1 $run ./redisbridge -run '^TestRB5'"
-	"KITH_SOAK=1 $run ./redisbridge ./store/postgres -run 'Contract|Differ|^TestCluster$' -rapid.checks 100"
+	"KITH_SOAK=1 $run ./redisbridge ./internal/store/postgres -run 'Contract|Differ|^TestCluster$' -rapid.checks 100"
 	"${GO:-go} -C examples/dispatch test -vet=off -count 1 -timeout 1h . -seeds 1000 -seed $((RANDOM * 32768 + RANDOM + 1))"
-	"KITH_KILL_ROUNDS=200 $run ./store/sqlite -run '^TestS4_Killed'"
+	"KITH_KILL_ROUNDS=200 $run ./internal/store/sqlite -run '^TestS4_Killed'"
 	"KITH_SOAK=1 $run $(grep -rl --include='*_test.go' --exclude-dir=bin '^func TestSoak' . | sed 's,/[^/]*$,,' | sort -u | grep -vx -e ./node -e ./node/scenarios | xargs) -run '^TestSoak'"
 )
 

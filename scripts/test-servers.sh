@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs the tests of store/postgres and redisbridge, and one cluster test, on current servers from
+# Runs the tests of internal/store/postgres and redisbridge, and one cluster test, on current servers from
 # conda-forge. The other targets use Debian's, which are the oldest that Kith supports.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -34,6 +34,6 @@ on() {
 	"$go" run ./internal/testkit/testrun -- -vet=off -count 1 -run '^TestCluster$' ./internal/testkit/localcluster || status=1
 }
 
-on redis-server ./store/postgres/... ./redisbridge/...
+on redis-server ./internal/store/postgres/... ./redisbridge/...
 on valkey-server ./redisbridge/...
 exit $status

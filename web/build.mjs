@@ -33,7 +33,7 @@ const streets = {
   name: "streets",
   setup(b) {
     b.onResolve({ filter: /^streets$/ }, () => ({ path: "streets.json", namespace: "streets" })); // a path of this machine would change the names in dist
-    b.onLoad({ filter: /.*/, namespace: "streets" }, () => ({ contents: readFileSync(join(here, "../sim/liechtenstein.json")), loader: "file" }));
+    b.onLoad({ filter: /.*/, namespace: "streets" }, () => ({ contents: readFileSync(join(here, "../internal/sim/liechtenstein.json")), loader: "file" }));
   },
 };
 

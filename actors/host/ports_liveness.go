@@ -9,8 +9,8 @@ import (
 	"unicode"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // Commander carries out what the instance and the reaper want done. It may

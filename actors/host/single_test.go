@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/internal/registry"
 )
 
 // beater is as an instance is: it beats on a timer, each time by a command, and

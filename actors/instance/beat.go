@@ -3,8 +3,8 @@ package instance
 import (
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // expire pauses an instance whose time has come, before anything else is done at

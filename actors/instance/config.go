@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/internal/registry"
 )
 
 // Config is who this process is and how it behaves. It never changes while the

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 func (t *turn) onBegin() {

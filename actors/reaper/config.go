@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // Config is how the reaper of a node behaves. It never changes while it runs.

@@ -13,7 +13,7 @@
 // compares the lease's token inside Redis, so that a leader that has lost the
 // lease, and does not know it yet, changes nothing.
 //
-// Invariants; [n] names a property that actors/actorstest/stage checks:
+// Invariants; [n] names a property that internal/testkit/stage checks:
 //
 //	R1  Nothing is claimed that is fresh in Redis, or that any fresh observer's
 //	    gossip shows alive, unless the registry has a later epoch of its name or

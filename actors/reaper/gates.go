@@ -3,7 +3,7 @@ package reaper
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/internal/registry"
 )
 
 // gate is one of what a destructive command has to pass.

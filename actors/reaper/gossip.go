@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // grave is a death that gossip has shown. Gossip itself forgets it within half a

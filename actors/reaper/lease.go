@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/internal/registry"
 )
 
 // lease is what this process knows of who leads.

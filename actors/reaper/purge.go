@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // job is the purge of one claimed instance. Nothing in it need be kept: it begins

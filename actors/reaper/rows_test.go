@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // replyRows answers what is about rows.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // sweep is a slow reading of all rooms, the registry and all indexes. It finds

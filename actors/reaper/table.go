@@ -3,7 +3,7 @@ package reaper
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/internal/registry"
 )
 
 // redis is what Redis says of an instance.

@@ -3,7 +3,7 @@ package reaper
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/internal/registry"
 )
 
 // classifyRedis says what Redis shows of an instance that has a heartbeat entry.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // subject is an instance, as this process has watched it.

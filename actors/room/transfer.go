@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/internal/registry"
 )
 
 // transfer passes the messages of a room without Keep to its next owner (R15). A peer may lack some:

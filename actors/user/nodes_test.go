@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/cluster/clustertest"
+	"github.com/kith-nearby/kith/internal/actor/courier"
+	"github.com/kith-nearby/kith/internal/testkit/clustertest"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire/courier"
 )
 
 // Views are the twin's also where friends live at several nodes, whose links are late

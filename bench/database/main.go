@@ -22,7 +22,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/kith-nearby/kith/store/postgres"
+	"github.com/kith-nearby/kith/internal/store/postgres"
 )
 
 type order struct {

@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/store/postgres"
 )
 
 type node struct {

@@ -18,10 +18,10 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/postgres"
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/store/postgres"
-	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 var idleSetups = [...]string{"PostgreSQL, network and standby", "PostgreSQL, loopback, no flush", "SQLite"}

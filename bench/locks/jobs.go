@@ -10,17 +10,17 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/store/postgres"
 )
 
 // Batches and pauses of a real node. Keep them equal to their sources.
 const (
-	alertBatch    = 64                     // node/internal/alerts
-	positionBatch = 500                    // node/internal/lastknown
+	alertBatch    = 64                     // internal/node/alerts
+	positionBatch = 500                    // internal/node/lastknown
 	positionPause = 250 * time.Millisecond // the same
 	seenBatch     = 1000                   // account
 	seenPause     = 100 * time.Millisecond // the same

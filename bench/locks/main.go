@@ -23,8 +23,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/store/postgres"
 )
 
 // What is assumed of the database, in real time.

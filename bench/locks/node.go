@@ -10,14 +10,14 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/credential"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/store/postgres"
 )
 
 // node makes the calls to the store that a real node makes for a client, in packages account,
-// node/internal/alerts and node/internal/loader. Those have timers that cannot be slowed down.
+// internal/node/alerts and internal/node/loader. Those have timers that cannot be slowed down.
 type node struct {
 	w     *workload
 	db    *postgres.DB

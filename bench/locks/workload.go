@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 // kind is a kind of write. Each write has users of its own, because a population that fits here would

@@ -15,11 +15,11 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib" // registers the driver
 
 	"github.com/kith-nearby/kith/bench/internal/population"
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/postgres"
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/store/postgres"
-	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 // database returns the directory of a SQLite file or of PostgreSQL's data, which it fills unless

@@ -21,7 +21,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/internal/store"
 )
 
 const (

@@ -11,10 +11,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/sqlitetest"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 // rig follows a real log, whose reads hang while down is set.

@@ -19,7 +19,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/internal/store"
 )
 
 // Release is a release number, as 100 × major + minor. Zero means unknown.

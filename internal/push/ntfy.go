@@ -13,12 +13,12 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/kith-nearby/kith/account"
+	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/webhook"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/webhook"
 )
 
 // Release 0.6 takes every subscription for a browser's, so a topic is stored in a form that it

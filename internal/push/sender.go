@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/notify"
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/webhook"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/webhook"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pushtest"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 var hang = pushtest.Answer{Hang: true}

@@ -15,15 +15,15 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/kith-nearby/kith/account"
+	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/webhook"
 	"github.com/kith-nearby/kith/internal/work/dbclock"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/internal/work/throttle"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/webhook"
 )
 
 const (

@@ -3,8 +3,8 @@ package config
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/node/internal/nodename"
-	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/internal/node/nodename"
+	"github.com/kith-nearby/kith/internal/registry"
 )
 
 // Config is all that can be set. The koanf tags are the keys of the YAML file;

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kith-nearby/kith/webhook"
-	"github.com/kith-nearby/kith/wire"
+	"github.com/kith-nearby/kith/internal/webhook"
+	"github.com/kith-nearby/kith/internal/wire"
 )
 
 // Webhook is a service that is sent events.

@@ -15,9 +15,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/node/machine"
 	"github.com/kith-nearby/kith/internal/standin/memredis"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/internal/machine"
 )
 
 // The ports of each machine, and the addresses that all share.

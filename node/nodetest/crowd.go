@@ -11,11 +11,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sdk/go/kith"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 // Crowd is clients that send fixes until they are told to stop.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/kith-nearby/kith/node/internal/machine"
+	"github.com/kith-nearby/kith/internal/node/machine"
 )
 
 // Machine is the value of node.Options.Machine.

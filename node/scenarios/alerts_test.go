@@ -13,9 +13,9 @@ import (
 
 	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/internal/testkit/pushtest"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // alertTown has the friends ann and bob. Ann has a subscribed browser, and a webhook wants all alerts.

@@ -28,11 +28,11 @@ const (
 	cellFile     = "actors/cell/state.go"
 	rulesFile    = "presence/strangers.go"
 	idFile       = "presence/strangerid.go"
-	serviceFile  = "node/internal/listings/listings.go"
-	lookoutsSQL  = "store/internal/sqlstore/strangers.go"
-	listingsSQL  = "store/internal/sqlstore/listings.go"
-	greetingsSQL = "store/internal/sqlstore/greetings.go"
-	blocksSQL    = "store/internal/sqlstore/strangerblocks.go"
+	serviceFile  = "internal/node/listings/listings.go"
+	lookoutsSQL  = "internal/store/internal/sqlstore/strangers.go"
+	listingsSQL  = "internal/store/internal/sqlstore/listings.go"
+	greetingsSQL = "internal/store/internal/sqlstore/greetings.go"
+	blocksSQL    = "internal/store/internal/sqlstore/strangerblocks.go"
 )
 
 // Edits that several defences share.
@@ -54,7 +54,7 @@ var defences = []defence{
 		{pickFile, "return «cmp.Compare(a.Place-own, b.Place-own)»", "0"},
 		{pickFile, "«bytes.Compare(a.ID[:], b.ID[:])»", "0"},
 	}},
-	{"changes wait for the tick", "P4", []edit{{"node/internal/listings/rules.go", "c.Radius(), «c.Tick»,", "c.Tick/30"}}},
+	{"changes wait for the tick", "P4", []edit{{"internal/node/listings/rules.go", "c.Radius(), «c.Tick»,", "c.Tick/30"}}},
 	{"a blocker is not shown", "P6", []edit{{lookoutsSQL, "int64(id), «int64(before)», presence.None", "0"}}},
 	{"a second report has to agree", "P7", []edit{{"actors/user/strangers.go", "«t.heard-t.meets().since >= sureAfter»", "true"}}},
 	{"cells of a day are counted", "P7", []edit{noLimit}},
@@ -73,7 +73,7 @@ var defences = []defence{
 	{"cells of another size are not listed", "Sizes_OneAfterTheOther", []edit{anyCell}},
 	{"lists are empty while sizes differ", "Sizes_InOneCluster", []edit{{serviceFile, "«s.Members != nil && s.Members.MixedCells()»", "false"}}},
 
-	{"a pool needs the token's claim", "Pool", []edit{{"account/strangers.go", "«pools.Admit(m.Pool)»", "true"}}},
+	{"a pool needs the token's claim", "Pool", []edit{{"internal/account/strangers.go", "«pools.Admit(m.Pool)»", "true"}}},
 	{"pools are listed apart", "Pool", []edit{
 		{cellFile, "online := «s.online[pool]»", `slices.Concat(s.online[""], s.online["red"], s.online["blue"])`},
 		{cellFile, "square{p.At, «p.Pool»}", "pool"},
@@ -86,9 +86,9 @@ var defences = []defence{
 
 	{"a dropped greeting counts too", "Greeting", []edit{{greetingsSQL, "if «!counted» {", "!counted && d != store.DeliverNothing"}}},
 	{"a greeting is listed by the id that was greeted", "Conversations", []edit{{greetingsSQL, "return «c.handle == handle» && c.listed", "true"}}},
-	{"a greeting shows only the alias", "Alias", []edit{{"store/internal/sqlstore/people.go", "if «greeted» {", "false"}}},
+	{"a greeting shows only the alias", "Alias", []edit{{"internal/store/internal/sqlstore/people.go", "if «greeted» {", "false"}}},
 	{"an id works only for its viewer", "Ids", []edit{anyViewer}},
-	{"a block shows no later alias", "Blocks", []edit{{"account/greetings.go", "t.Encounter, «alias», report", "theirs.Name"}}},
+	{"a block shows no later alias", "Blocks", []edit{{"internal/account/greetings.go", "t.Encounter, «alias», report", "theirs.Name"}}},
 	{"a public id lifts no block of a stranger", "Guess", []edit{
 		{blocksSQL, "if «p.known.entries == 0» {", "true"},
 		{blocksSQL, "«p.known.named != named»", "true"},

@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/sim"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/sim"
 )
 
 // TestCluster_PeopleSeeEachOtherWhileNodesDie compares what people at three nodes are

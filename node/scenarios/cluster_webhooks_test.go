@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/node/probe"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/node"
-	"github.com/kith-nearby/kith/node/internal/probe"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // TestCluster_WebhooksOverlookThatSomebodyMoves to another node, since theirs has died. Who

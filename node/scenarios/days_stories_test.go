@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // dayStory is a short day that a test directs. Positions are metres north of home.

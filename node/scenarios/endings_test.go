@@ -17,10 +17,10 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/push"
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/pushtest"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 // endings are the columns of the table in docs/backend.md. The last two are restores.
@@ -245,7 +245,7 @@ func TestEndings_CoverEveryTableWithASecretOrAnEndpoint(t *testing.T) {
 	// These columns have such a name, but give no access and receive nothing.
 	harmless := strings.Fields(`secret.name secret.value choice.key spot.key room_message.key durable_actor.key introduction.invited
 		stay_inviter.room stay_inviter.peer stay_inviter.depth stay_inviter.inviter stay_inviter.former stay_inviter.bypassed webhook.secrets`)
-	for _, file := range []string{"../../store/sqlite/catalog.json", "../../store/postgres/catalog/kith_version.json"} {
+	for _, file := range []string{"../../internal/store/sqlite/catalog.json", "../../internal/store/postgres/catalog/kith_version.json"} {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
 		found := 0

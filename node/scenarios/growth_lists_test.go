@@ -11,8 +11,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/cell"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/courier"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire/courier"
 )
 
 // festival is a cell on one node and a mirror on another, with the courier between them.

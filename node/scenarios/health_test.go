@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/node/internal/status"
+	"github.com/kith-nearby/kith/internal/node/status"
 )
 
 // reports waits until a node has exactly these problems, as "code node". It ignores those of the machine.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/store"
 )
 
 func TestHistory_AnOperatorAtAnyNodeReachesAQueuedFix(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/node/views"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/internal/views"
 	"github.com/kith-nearby/kith/presence"
 )
 

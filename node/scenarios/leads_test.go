@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/sdk/go/kith"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // postFix reports a position over HTTP, and lets 15 s pass.

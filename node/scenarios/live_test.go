@@ -8,7 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/node/internal/live"
+	"github.com/kith-nearby/kith/internal/node/live"
 	"github.com/kith-nearby/kith/presence"
 )
 

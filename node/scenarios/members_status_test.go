@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/node/internal/membership"
+	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 

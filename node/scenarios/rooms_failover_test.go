@@ -15,13 +15,13 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/ledger"
+	"github.com/kith-nearby/kith/internal/node/jobs"
+	"github.com/kith-nearby/kith/internal/node/liveness"
+	"github.com/kith-nearby/kith/internal/registry"
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/internal/jobs"
-	"github.com/kith-nearby/kith/node/internal/liveness"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
-	"github.com/kith-nearby/kith/registry"
-	"github.com/kith-nearby/kith/store"
 )
 
 // onRedis opens a cluster on its own Redis. The first node owns the room "r", created by

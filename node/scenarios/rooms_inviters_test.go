@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/store/sqlite"
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 )
 
 // outing is a private room with keep, "r". Its owner olga has invited the members kim and max.

@@ -11,13 +11,13 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/node/peer"
+	"github.com/kith-nearby/kith/internal/node/routing"
+	"github.com/kith-nearby/kith/internal/node/views"
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/internal/peer"
-	"github.com/kith-nearby/kith/node/internal/routing"
-	"github.com/kith-nearby/kith/node/internal/views"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 // routedPair opens two nodes that share only PostgreSQL and Redis. The clock of the

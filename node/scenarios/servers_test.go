@@ -13,10 +13,10 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/node/doctor"
+	"github.com/kith-nearby/kith/internal/node/liveness"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node"
-	"github.com/kith-nearby/kith/node/internal/doctor"
-	"github.com/kith-nearby/kith/node/internal/liveness"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/sim"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/sim"
 )
 
 // TestSim_JudgesStrangers has people meet who are no friends, at a node that is right and

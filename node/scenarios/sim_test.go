@@ -11,9 +11,9 @@ import (
 	"github.com/coder/websocket"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/sim"
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/sim"
-	"github.com/kith-nearby/kith/store"
 )
 
 // liar is a proxy for WebSockets that may change what the node says.

@@ -11,9 +11,9 @@ import (
 	"github.com/coder/websocket/wsjson"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/testkit/sqlmeter"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/internal/database"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
 

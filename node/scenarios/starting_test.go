@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/node/internal/peer"
+	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 

@@ -3,9 +3,9 @@ package scenarios
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/node/probe"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/internal/probe"
 )
 
 // Node is a running node with the parts that a test may read.

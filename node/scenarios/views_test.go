@@ -12,13 +12,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/node/internal/live"
-	"github.com/kith-nearby/kith/node/internal/views"
+	"github.com/kith-nearby/kith/internal/node/live"
+	"github.com/kith-nearby/kith/internal/node/views"
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 // counted counts the reads of single users.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/wire"
 )
 
 func TestWebhooks_ACorrectedURLTakesTheQueue(t *testing.T) {

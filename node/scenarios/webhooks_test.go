@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/wire"
 )
 
 const webhookSecret = "whsec_a2l0aC1zZWNyZXQtb2YtdGhlLXRlc3RzLW9uZSE="

@@ -23,7 +23,7 @@ test("P11: a sheet rests at the nearest height, or the next one if it is thrown"
   assert.deepEqual(["low", "half", "tall"].map(next), ["half", "tall", "low"]);
 });
 
-const streets = new Streets(JSON.parse(readFileSync(new URL("../../sim/liechtenstein.json", import.meta.url))));
+const streets = new Streets(JSON.parse(readFileSync(new URL("../../internal/sim/liechtenstein.json", import.meta.url))));
 
 test("a street is known by its name, and a field by none", () => {
   assert.equal(streets.at({ lat: 47.13929, lng: 9.5228 }), "Städtle");

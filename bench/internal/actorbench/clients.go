@@ -7,8 +7,8 @@ import (
 
 	"github.com/kith-nearby/kith/bench/internal/population"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 const sampledViews = 10_000

@@ -12,9 +12,9 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 type backupCommand struct {

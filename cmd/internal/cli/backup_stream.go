@@ -12,7 +12,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/kith-nearby/kith/store/sqlite"
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 )
 
 // stream stands for standard input or output in place of a file's name.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 // container describes the container in which the command runs. The zero value is none.

@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/kith-nearby/kith/cmd/internal/demo"
+	"github.com/kith-nearby/kith/internal/sim"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/sim"
 )
 
 type devCommand struct {

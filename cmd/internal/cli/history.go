@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kith-nearby/kith/store/postgres"
+	"github.com/kith-nearby/kith/internal/store/postgres"
 )
 
 type historyCommand struct {

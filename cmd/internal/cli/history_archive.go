@@ -10,8 +10,8 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/store/postgres"
 )
 
 // withArchive calls do with the database and the URL of its archive, if there is one.

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/store/postgres"
 )
 
 // reapplyErasures erases the users who have returned because the store was restored without its history server.

@@ -5,9 +5,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/s3test"
-	"github.com/kith-nearby/kith/store/postgres"
 )
 
 func TestErasuresOutlastARestoreOfTheStoreAlone(t *testing.T) {

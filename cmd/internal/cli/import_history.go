@@ -8,8 +8,8 @@ import (
 
 	"github.com/kith-nearby/kith/cmd/internal/trackfile"
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 type importHistoryCommand struct {

@@ -7,8 +7,8 @@ import (
 	"unique"
 
 	"github.com/kith-nearby/kith/cmd/internal/trackfile"
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 const (

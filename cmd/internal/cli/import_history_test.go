@@ -19,12 +19,12 @@ import (
 	"github.com/kith-nearby/kith/cmd/internal/trackfile"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 // importHistory runs the command in this process and returns what it printed.

@@ -11,8 +11,8 @@ import (
 	"unicode"
 
 	"github.com/kith-nearby/kith/cmd/internal/table"
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 // pairFormat is the flags that describe a file of friendships. The zero value detects everything.

@@ -8,11 +8,11 @@ import (
 	"io"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/postgres"
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/store/postgres"
-	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 type migrateCommand struct {

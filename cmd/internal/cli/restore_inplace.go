@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store/postgres"
 )
 
 // inPlace does to a database that other tools have restored what a restore does after the loss of a disk.

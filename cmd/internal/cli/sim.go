@@ -14,9 +14,9 @@ import (
 
 	"github.com/kith-nearby/kith/cmd/internal/table"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/sim"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/sim"
 )
 
 type simCommand struct {

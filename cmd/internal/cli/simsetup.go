@@ -14,8 +14,8 @@ import (
 
 	"github.com/schollz/progressbar/v3"
 
+	"github.com/kith-nearby/kith/internal/sim"
 	"github.com/kith-nearby/kith/internal/work/spread"
-	"github.com/kith-nearby/kith/sim"
 )
 
 // setupCallers is how many calls a setup makes at a time.

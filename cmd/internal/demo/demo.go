@@ -5,10 +5,10 @@ import (
 	"context"
 	"iter"
 
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 // Server is a node for trying, or several behind one address.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/sim"
+	"github.com/kith-nearby/kith/internal/sim"
 )
 
 func TestDevNodes_LiveNodesTakeTurns(t *testing.T) {

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/sim"
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/sim"
-	"github.com/kith-nearby/kith/store"
 )
 
 // devNear are the simulated friends of those whom one may be, by how near they live to the

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
-	"github.com/kith-nearby/kith/sim"
+	"github.com/kith-nearby/kith/internal/sim"
 )
 
 // AddSamples gives Alice a place, and the track of a walk from there.

@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/sim"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sdk/go/kith"
-	"github.com/kith-nearby/kith/sim"
 )
 
 // What happens around whoever opens the map: Bob comes up the road to them, and then

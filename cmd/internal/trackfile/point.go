@@ -13,8 +13,8 @@ import (
 
 	"github.com/kith-nearby/kith/cmd/internal/table"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // add is addIn for a format that defines its fields.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/sim"
+	"github.com/kith-nearby/kith/internal/sim"
 )
 
 // walkers is the mix of people who all walk.

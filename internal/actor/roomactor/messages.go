@@ -7,8 +7,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	lifecycle "github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // Wake makes a room run its actor. As a question, it is answered by whether the actor runs.

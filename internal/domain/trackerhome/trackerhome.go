@@ -4,8 +4,8 @@ package trackerhome
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 // Slots is the number of parts into which the trackers of each home are divided.

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // Format names a request format in traces.

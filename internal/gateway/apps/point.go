@@ -7,8 +7,8 @@ import (
 	"strconv"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // Factors that convert to the units of a fix.

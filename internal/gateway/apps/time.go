@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 const (

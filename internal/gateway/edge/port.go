@@ -15,8 +15,8 @@ import (
 
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/sys/stack"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 const SocketPath = "/v1/ws"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/wire"
+	"github.com/kith-nearby/kith/internal/wire"
 )
 
 const ProblemType = "application/problem+json"

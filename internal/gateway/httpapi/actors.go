@@ -15,8 +15,8 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/storedactor"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // A key may hold a position, and a cursor holds a key. Proxies log paths and queries, so all of

@@ -13,8 +13,8 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/consent"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // caller is whose token came with a request.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // droppedListed is how long dropped points alone keep a device in GET /v1/me, in ms.

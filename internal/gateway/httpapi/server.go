@@ -13,7 +13,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
-	"github.com/kith-nearby/kith/wire"
+	"github.com/kith-nearby/kith/internal/wire"
 )
 
 // HTTPConfig says how the HTTP API behaves. Zero values mean the default of

@@ -11,7 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
-	"github.com/kith-nearby/kith/wire"
+	"github.com/kith-nearby/kith/internal/wire"
 )
 
 func TestWebSocketsPassThroughThePublicPort(t *testing.T) {

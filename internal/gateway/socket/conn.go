@@ -10,8 +10,8 @@ import (
 	"github.com/gobwas/ws"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // Close codes of clients, and of connections that end without one.

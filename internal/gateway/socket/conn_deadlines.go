@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // deadlines are the times, by the hub's clock, at which the pulse must look at a connection.

@@ -1,7 +1,7 @@
 package socket
 
 import (
-	"github.com/kith-nearby/kith/wire"
+	"github.com/kith-nearby/kith/internal/wire"
 )
 
 func (c *Conn) takeLead(f *wire.Frame) {

@@ -1,7 +1,7 @@
 package socket
 
 import (
-	"github.com/kith-nearby/kith/wire"
+	"github.com/kith-nearby/kith/internal/wire"
 )
 
 // viewing says which views a client receives. The gateway filters them, so that nothing an

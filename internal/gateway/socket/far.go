@@ -1,8 +1,8 @@
 package socket
 
 import (
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 func (c *Conn) takeFar(f *wire.Frame) {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/wire"
+	"github.com/kith-nearby/kith/internal/wire"
 )
 
 // takeFriend does something about a user, or about a stranger.

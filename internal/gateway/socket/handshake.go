@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
-	"github.com/kith-nearby/kith/wire"
+	"github.com/kith-nearby/kith/internal/wire"
 )
 
 // checkHandshake does what the upgrader omits of RFC 6455, 4.2.1. The upgrader reads only the

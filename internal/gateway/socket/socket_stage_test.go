@@ -273,8 +273,8 @@ func (l *stageLive) Detach(user presence.UserID, _ presence.ConnID) { l.note("de
 
 func (l *stageLive) CutOff(user presence.UserID, conn presence.ConnID) { l.Detach(user, conn) }
 
-func (*stageLive) Behind() bool { return false }
-func (*stageLive) Hurry()       {}
+func (*stageLive) Behind() bool                                                       { return false }
+func (*stageLive) Hurry()                                                             {}
 func (*stageLive) AskForFix(presence.UserID, presence.ConnID, presence.DeviceID) bool { return false }
 
 func (*stageLive) MustReconnect(presence.UserID, presence.ConnID, presence.DeviceID) bool {

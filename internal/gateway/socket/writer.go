@@ -11,8 +11,8 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // maxEvents is how many answers and notices wait for one client at most. They

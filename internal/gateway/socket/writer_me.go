@@ -3,8 +3,8 @@ package socket
 import (
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // maxRows is how many changed rows of a user's lists wait for one client at most.

@@ -3,8 +3,8 @@ package socket
 import (
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 // maxRoomBytes bounds the news of rooms that waits for one client, but for positions. Most

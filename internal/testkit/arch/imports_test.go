@@ -16,7 +16,7 @@ func TestR1_imports_follow_the_table(t *testing.T) {
 		{"wire and the gateway", "wire/x.go", importing("kith/internal/gateway/socket"), []string{"wire imports internal/gateway/socket"}},
 		{"a kit in a test", "actors/user/x_test.go", importing("kith/actors/actorstest"), nil},
 		{"a kit outside of tests", "actors/user/x.go", importing("kith/actors/actorstest"), []string{"imports actors/actorstest"}},
-		{"a kit of another", "cluster/x_test.go", importing("kith/store/storetest"), []string{"imports store/storetest"}},
+		{"a kit of another", "cluster/x_test.go", importing("kith/store/storetest"), []string{"imports internal/store/storetest"}},
 		{"the top takes all", "cmd/node/x.go", importing("kith/internal/gateway/socket", "kith/store/sqlite", "kith/actors/user", "kith/node/config"), nil},
 		{"below the top", "cmd/node/e2e/x.go", importing("kith/presence"), nil},
 		{"an external test and its own package", "geo/x_test.go", importing("kith/geo"), nil},

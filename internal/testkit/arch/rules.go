@@ -12,34 +12,34 @@ type Folder struct {
 
 // parts is what a node is made of.
 var parts = []string{
-	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
+	"internal/account", "actors/...", "cluster", "geo", "presence", "redisbridge", "internal/registry", "internal/store/...", "internal/wire/...", "internal/gateway/...", "web", "internal/webhook", "configs",
 	"node/config", "internal/archive", "internal/work/backlog", "internal/changelog", "internal/domain/credential", "internal/work/dbclock", "internal/sys/disk", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/mapfile", "internal/migration", "internal/standin/network", "internal/standin/outage", "internal/domain/privilege", "internal/push", "internal/work/spread", "internal/work/task", "internal/work/together", "internal/domain/trackerhome", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
-var services = append([]string{"node/internal/...", "internal/sys/resolve", "internal/domain/visibility"}, parts...)
+var services = append([]string{"internal/node/...", "internal/sys/resolve", "internal/domain/visibility"}, parts...)
 
 // betweenNodes is what the tests of actors/user may import whatever Arrows says: their
 // worlds have several nodes, which talk as real ones do.
-var betweenNodes = []string{"cluster", "cluster/clustertest", "wire/courier"}
+var betweenNodes = []string{"cluster", "internal/testkit/clustertest", "internal/actor/courier"}
 
 // everything is what commands and benchmarks may import.
-var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/sys/hugepage", "internal/standin/memredis", "internal/timetext"}, parts...)
+var everything = append([]string{"node", "internal/sim", "sdk/go/kith", "internal/sys/hugepage", "internal/standin/memredis", "internal/timetext"}, parts...)
 
 // Folders lists what each folder may import. The most exact path counts.
 var Folders = []Folder{
 	{Path: "geo", Job: "points, distance, cells, the metre grid; pure"},
 	{Path: "presence", Job: "the vocabulary: ids, fixes, states, reasons", May: []string{"geo"}},
 
-	{Path: "registry", Job: "the commands to Redis, gossip and peers, as data", May: []string{"presence"}},
+	{Path: "internal/registry", Job: "the commands to Redis, gossip and peers, as data", May: []string{"presence"}},
 	{
-		Path: "registry/registrytest", Job: "a Redis in maps that carries out these commands; for tests",
-		May: []string{"presence", "registry"},
+		Path: "internal/registry/registrytest", Job: "a Redis in maps that carries out these commands; for tests",
+		May: []string{"presence", "internal/registry"},
 	},
 
 	{
 		Path: "actors", Job: "the actor contract and all that crosses actors",
-		May: []string{"presence", "registry", "geo", "internal/actor/life/calls"}, Test: []string{"actors/actorstest", "actors/host"},
+		May: []string{"presence", "internal/registry", "geo", "internal/actor/life/calls"}, Test: []string{"actors/actorstest", "actors/host"},
 	},
 	{Path: "internal/actor/life", Job: "an actor's keyed timers, requests, children and supervision, for the host and the simulation; pure", May: []string{"actors", "internal/actor/life/calls"}},
 	{Path: "internal/actor/life/calls", Job: "the Calls that the runtime carries out itself"},
@@ -50,11 +50,11 @@ var Folders = []Folder{
 	{Path: "actors/user/internal/position", Job: "decides which fix is a user's position; pure", May: []string{"actors", "presence", "geo"}},
 	{
 		Path: "actors/room", Job: "one room: peers, last positions, messages",
-		May: []string{"internal/domain/roompos", "actors", "presence", "geo", "registry", "internal/actor/roomactor", "internal/domain/visibility"}, Test: []string{"actors/actorstest"},
+		May: []string{"internal/domain/roompos", "actors", "presence", "geo", "internal/registry", "internal/actor/roomactor", "internal/domain/visibility"}, Test: []string{"actors/actorstest"},
 	},
 	{
 		Path: "internal/actor/roomactor", Job: "connects a room with the actor that an application runs in it",
-		May: []string{"actors", "presence", "registry", "internal/actor/life/...", "internal/sys/stack"}, Test: []string{"actors/actorstest", "geo"},
+		May: []string{"actors", "presence", "internal/registry", "internal/actor/life/...", "internal/sys/stack"}, Test: []string{"actors/actorstest", "geo"},
 	},
 	{
 		Path: "internal/actor/durable", Job: "holds a durable actor's effects until its state is committed; pure",
@@ -66,84 +66,84 @@ var Folders = []Folder{
 	},
 	{
 		Path: "actors/instance", Job: "this process in the registry: register, beat, pause, re-assert, leave",
-		May: []string{"actors", "presence", "registry"}, Test: []string{"actors/actorstest"},
+		May: []string{"actors", "presence", "internal/registry"}, Test: []string{"actors/actorstest"},
 	},
 	{
 		Path: "actors/reaper", Job: "lease, verdicts, two-phase purge",
-		May: []string{"actors", "presence", "registry"}, Test: []string{"actors/actorstest", "geo"},
+		May: []string{"actors", "presence", "internal/registry"}, Test: []string{"actors/actorstest", "geo"},
 	},
-	{Path: "actors/ledger", Job: "keeps in Redis which rooms this instance serves, and who is in them", May: []string{"actors", "presence", "registry"}, Test: []string{"actors/actorstest"}},
+	{Path: "actors/ledger", Job: "keeps in Redis which rooms this instance serves, and who is in them", May: []string{"actors", "presence", "internal/registry"}, Test: []string{"actors/actorstest"}},
 	{
 		Path: "actors/host", Job: "runs Cores on protoactor",
-		May: []string{"actors", "presence", "registry", "internal/actor/life", "internal/sys/stack", "internal/sys/prefetch", "internal/work/throttle"}, Test: []string{"actors/actorstest", "geo"},
+		May: []string{"actors", "presence", "internal/registry", "internal/actor/life", "internal/sys/stack", "internal/sys/prefetch", "internal/work/throttle"}, Test: []string{"actors/actorstest", "geo"},
 	},
 	{
 		Path: "actors/actorstest", Job: "a world of many Cores, seeded; for tests",
-		May: []string{"actors", "actors/user", "actors/room", "actors/cell", "actors/host", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/sys/stack", "presence", "registry", "geo"},
+		May: []string{"actors", "actors/user", "actors/room", "actors/cell", "actors/host", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/sys/stack", "presence", "internal/registry", "geo"},
 	},
 	{
-		Path: "actors/actorstest/stage", Job: "a cluster of instances and reapers with a model Redis and model gossip, and its faults; for tests",
-		May: []string{"actors", "actors/actorstest", "actors/instance", "actors/ledger", "actors/reaper", "presence", "registry", "registry/registrytest"},
+		Path: "internal/testkit/stage", Job: "a cluster of instances and reapers with a model Redis and model gossip, and its faults; for tests",
+		May: []string{"actors", "actors/actorstest", "actors/instance", "actors/ledger", "actors/reaper", "presence", "internal/registry", "internal/registry/registrytest"},
 	},
 
 	{
 		Path: "cluster", Job: "members, ring, links that carry bytes",
-		May: []string{"presence", "registry", "internal/standin/network", "internal/sys/rawio", "internal/work/task"}, Test: []string{"cluster/clustertest"},
+		May: []string{"presence", "internal/registry", "internal/standin/network", "internal/sys/rawio", "internal/work/task"}, Test: []string{"internal/testkit/clustertest"},
 	},
-	{Path: "cluster/clustertest", Job: "links in memory, which lose what a test wants lost", May: []string{"cluster", "presence"}},
+	{Path: "internal/testkit/clustertest", Job: "links in memory, which lose what a test wants lost", May: []string{"cluster", "presence"}},
 	{
 		Path: "redisbridge", Job: "all that is kept in Redis",
-		May: []string{"presence", "registry", "geo", "internal/domain/followlink", "internal/standin/network", "internal/sys/rawio", "internal/rendezvous", "internal/sys/resolve", "internal/work/task", "internal/work/together"}, Test: []string{"registry/registrytest"},
+		May: []string{"presence", "internal/registry", "geo", "internal/domain/followlink", "internal/standin/network", "internal/sys/rawio", "internal/rendezvous", "internal/sys/resolve", "internal/work/task", "internal/work/together"}, Test: []string{"internal/registry/registrytest"},
 	},
 
-	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/domain/greeting", "internal/work/task"}},
+	{Path: "internal/store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/domain/greeting", "internal/work/task"}},
 	{
-		Path: "store/internal/sqlstore", Job: "the SQL that both databases share",
-		May: []string{"store", "presence", "geo", "internal/domain/consent", "internal/domain/credential", "internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/domain/notify", "internal/domain/revision", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/storedactor", "internal/work/task", "internal/domain/trackerhome", "internal/domain/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
+		Path: "internal/store/internal/sqlstore", Job: "the SQL that both databases share",
+		May: []string{"internal/store", "presence", "geo", "internal/domain/consent", "internal/domain/credential", "internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/domain/notify", "internal/domain/revision", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/storedactor", "internal/work/task", "internal/domain/trackerhome", "internal/domain/visibility"}, Test: []string{"internal/store/postgres", "internal/store/sqlite", "internal/store/storetest"},
 	},
-	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"store", "presence", "geo"}},
+	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"internal/store", "presence", "geo"}},
 	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
-	{Path: "store/internal/catalog", Job: "compares the objects of a database with those that its migrations create"},
-	{Path: "store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo"}},
+	{Path: "internal/store/internal/catalog", Job: "compares the objects of a database with those that its migrations create"},
+	{Path: "internal/store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo"}},
 	{Path: "internal/domain/storedactor", Job: "the stored actors of an application, between the store and an operator", May: []string{"presence"}},
-	{Path: "internal/domain/trackerhome", Job: "the homes of phones without a socket, between a node and the store", May: []string{"presence", "store"}},
+	{Path: "internal/domain/trackerhome", Job: "the homes of phones without a socket, between a node and the store", May: []string{"presence", "internal/store"}},
 	{Path: "internal/domain/ending", Job: "what restores, imports and lists do about access that has ended, between the operator and the store", May: []string{"presence"}},
-	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store", "internal/work/job", "internal/work/task"}, Test: []string{"store/sqlite", "presence"}},
-	{Path: "internal/testkit/sqlitetest", Job: "an empty SQLite store for each test", May: []string{"store/sqlite"}},
+	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"internal/store", "internal/work/job", "internal/work/task"}, Test: []string{"internal/store/sqlite", "presence"}},
+	{Path: "internal/testkit/sqlitetest", Job: "an empty SQLite store for each test", May: []string{"internal/store/sqlite"}},
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
 	{
-		Path: "store/sqlite", Job: "the store in one file",
-		May: []string{"internal/domain/ending", "internal/domain/greeting", "internal/work/job", "internal/migration", "internal/standin/outage", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/greeting", "store/storetest"},
+		Path: "internal/store/sqlite", Job: "the store in one file",
+		May: []string{"internal/domain/ending", "internal/domain/greeting", "internal/work/job", "internal/migration", "internal/standin/outage", "internal/store", "internal/store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/greeting", "internal/store/storetest"},
 	},
 	{
-		Path: "store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"internal/archive", "internal/work/job", "internal/migration", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/resolve", "internal/work/task", "internal/work/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/ending", "internal/fence", "store/sqlite", "store/storetest"},
+		Path: "internal/store/postgres", Job: "the store in PostgreSQL",
+		May: []string{"internal/archive", "internal/work/job", "internal/migration", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/resolve", "internal/work/task", "internal/work/throttle", "internal/store", "internal/store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/store/sqlite", "internal/store/storetest"},
 	},
 	{
-		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
-		May: []string{"store", "presence", "geo", "internal/domain/ending", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/domain/revision", "internal/testkit/revtest", "internal/domain/trackerhome"},
+		Path: "internal/store/storetest", Job: "the contract that every store must pass; for tests",
+		May: []string{"internal/store", "presence", "geo", "internal/domain/ending", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/domain/revision", "internal/testkit/revtest", "internal/domain/trackerhome"},
 	},
 
 	{
-		Path: "wire", Job: "client frames",
+		Path: "internal/wire", Job: "client frames",
 		May: []string{"presence", "geo", "internal/domain/greeting"},
 	},
 	{
-		Path: "wire/courier", Job: "actors' messages between nodes: packing, batching, thinning out",
-		May: []string{"actors", "presence", "geo", "internal/work/throttle"}, Test: []string{"cluster/clustertest"},
+		Path: "internal/actor/courier", Job: "actors' messages between nodes: packing, batching, thinning out",
+		May: []string{"actors", "presence", "geo", "internal/work/throttle"}, Test: []string{"internal/testkit/clustertest"},
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/domain/appregion", "internal/sys/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/stack", "internal/domain/storedactor", "internal/work/task", "internal/timetext", "docs"},
+		May: []string{"internal/gateway/...", "presence", "internal/wire", "geo", "internal/domain/appregion", "internal/sys/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/stack", "internal/domain/storedactor", "internal/work/task", "internal/timetext", "docs"},
 	},
 	{
-		Path: "webhook", Job: "tells other services who comes near whom",
-		May: []string{"store", "presence", "wire", "internal/work/backlog", "internal/work/job", "internal/domain/notify", "internal/work/task"}, Test: []string{"store/sqlite"},
+		Path: "internal/webhook", Job: "tells other services who comes near whom",
+		May: []string{"internal/store", "presence", "internal/wire", "internal/work/backlog", "internal/work/job", "internal/domain/notify", "internal/work/task"}, Test: []string{"internal/store/sqlite"},
 	},
 	{
 		Path: "internal/push", Job: "keeps browsers' Web Push subscriptions and ntfy topics, and sends their messages",
-		May:  []string{"account", "internal/work/dbclock", "internal/gateway/ports", "internal/work/job", "internal/domain/notify", "internal/work/task", "internal/work/throttle", "presence", "store", "webhook"},
-		Test: []string{"store/sqlite", "store/postgres"},
+		May:  []string{"internal/account", "internal/work/dbclock", "internal/gateway/ports", "internal/work/job", "internal/domain/notify", "internal/work/task", "internal/work/throttle", "presence", "internal/store", "internal/webhook"},
+		Test: []string{"internal/store/sqlite", "internal/store/postgres"},
 	},
 	{Path: "internal/testkit/pushtest", Job: "a push service on loopback that decrypts and checks each message", May: []string{"presence"}},
 	{
@@ -154,7 +154,7 @@ var Folders = []Folder{
 	{Path: "internal/feed/discovery", Job: "the ring and the nodes' health reports in etcd", May: []string{"internal/feed/ring", "internal/work/task"}},
 	{
 		Path: "internal/feed/publisher", Job: "a node's end of the feed",
-		May:  []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/rendezvous", "internal/work/task", "redisbridge", "presence", "wire"},
+		May:  []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/rendezvous", "internal/work/task", "redisbridge", "presence", "internal/wire"},
 		Test: []string{"feed"},
 	},
 	{Path: "internal/feed/latest", Job: "a bounded queue that keeps the newest value of each key"},
@@ -179,15 +179,15 @@ var Folders = []Folder{
 	{Path: "internal/domain/rest", Job: "how rarely a device at rest reports"},
 	{
 		Path: "node/config", Job: "the configuration: keys, defaults, checks",
-		May: []string{"node/internal/nodename", "registry", "internal/gateway/...", "redisbridge", "web", "webhook", "wire", "internal/push", "internal/timetext", "internal/feed/ring", "internal/feed/discovery"},
+		May: []string{"internal/node/nodename", "internal/registry", "internal/gateway/...", "redisbridge", "web", "internal/webhook", "internal/wire", "internal/push", "internal/timetext", "internal/feed/ring", "internal/feed/discovery"},
 	},
 	{
-		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
-		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/work/backlog", "internal/domain/ending", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/work/spread", "internal/work/task", "internal/domain/visibility"}, Test: []string{"store/sqlite"},
+		Path: "internal/account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
+		May: []string{"actors", "actors/user", "internal/gateway/ports", "internal/store", "presence", "geo", "internal/work/backlog", "internal/domain/ending", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/work/spread", "internal/work/task", "internal/domain/visibility"}, Test: []string{"internal/store/sqlite"},
 	},
-	{Path: "node/internal/actoradmin", Job: "lists, inspects and removes stored actors, and reports the overdue ones", May: append([]string{"internal/actor/durable", "internal/domain/storedactor"}, services...), Test: []string{"node/nodetest"}},
-	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/actor/sosnotice", "internal/sys/stack"}, services...)},
-	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/durablestore", "node/internal/membership", "node/internal/peer", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/sys/stack", "internal/work/throttle"}, parts...)},
+	{Path: "internal/node/actoradmin", Job: "lists, inspects and removes stored actors, and reports the overdue ones", May: append([]string{"internal/actor/durable", "internal/domain/storedactor"}, services...), Test: []string{"node/nodetest"}},
+	{Path: "internal/node/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/actor/sosnotice", "internal/sys/stack"}, services...)},
+	{Path: "internal/node/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"internal/node/durablestore", "internal/node/membership", "internal/node/peer", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/sys/stack", "internal/work/throttle"}, parts...)},
 	{
 		Path: "examples/convoy", Job: "an example of a room actor that referees; a module of its own",
 		May: []string{"actors", "actors/host", "cmd/command", "geo", "node", "presence"}, Test: []string{"actors/actorstest"},
@@ -201,32 +201,32 @@ var Folders = []Folder{
 		May: []string{"actors", "actors/host", "cmd/command", "geo", "node", "presence"}, Test: []string{"actors/actorstest"},
 	},
 	{
-		Path: "node/internal/durablestore", Job: "commits the operations of durable actors in groups, and wakes those that are due",
-		May: []string{"internal/work/dbclock", "internal/actor/durable", "internal/work/job", "internal/work/throttle", "presence", "store"}, Test: []string{"store/postgres", "store/sqlite"},
+		Path: "internal/node/durablestore", Job: "commits the operations of durable actors in groups, and wakes those that are due",
+		May: []string{"internal/work/dbclock", "internal/actor/durable", "internal/work/job", "internal/work/throttle", "presence", "internal/store"}, Test: []string{"internal/store/postgres", "internal/store/sqlite"},
 	},
-	{Path: "node/internal/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
+	{Path: "internal/node/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
 	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest"}},
-	{Path: "node/scenarios", Job: "tests of whole nodes and clusters", Test: append([]string{"node", "node/nodetest", "sim", "sdk/go/kith"}, services...)},
+	{Path: "node/scenarios", Job: "tests of whole nodes and clusters", Test: append([]string{"node", "node/nodetest", "internal/sim", "sdk/go/kith"}, services...)},
 	{
 		Path: "node/nodetest", Job: "a configuration, clients, and clusters in virtual time for tests of nodes",
-		May:  []string{"node/config", "internal/gateway/...", "presence", "store", "store/sqlite", "sdk/go/kith", "internal/testkit/pgtest", "internal/testkit/port", "internal/standin/memredis", "node/internal/machine"},
+		May:  []string{"node/config", "internal/gateway/...", "presence", "internal/store", "internal/store/sqlite", "sdk/go/kith", "internal/testkit/pgtest", "internal/testkit/port", "internal/standin/memredis", "internal/node/machine"},
 		Test: []string{"node", "actors", "actors/actorstest", "actors/host"},
 	},
 	{
-		Path: "sim", Job: "a simulated population, and an oracle that checks what it is shown",
+		Path: "internal/sim", Job: "a simulated population, and an oracle that checks what it is shown",
 		May: []string{"sdk/go/kith", "presence", "geo"},
 	},
 	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/sys/cgroup"}, everything...), Test: []string{"node/nodetest"}},
 	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"bench/...", "cmd/command", "internal/work/backoff", "internal/domain/rest", "internal/testkit/port", "internal/testkit/servers"}, everything...)},
 	{Path: "internal/testkit/arch", Job: "this"},
-	{Path: "node/internal/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},
+	{Path: "internal/node/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"internal/registry/registrytest"}, services...)},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},
 	{Path: "internal/domain/consent", Job: "marks commands that their user did not ask for"},
 	{Path: "internal/domain/credential", Job: "carries the credential of a request to the store", May: []string{"presence"}},
 	{Path: "internal/fence", Job: "notices pauses of the process, and refuses stale commands", May: []string{"internal/work/task"}},
 	{Path: "internal/work/job", Job: "runs the periodic work on the database", May: []string{"internal/work/task", "presence"}},
 	{Path: "internal/work/backlog", Job: "bounded queues of background writes", May: []string{"internal/work/task"}},
-	{Path: "internal/migration", Job: "lists migrations, and decides which releases can use a schema", May: []string{"store"}},
+	{Path: "internal/migration", Job: "lists migrations, and decides which releases can use a schema", May: []string{"internal/store"}},
 	{Path: "internal/domain/privilege", Job: "the error of a database role that lacks a privilege"},
 	{Path: "internal/sys/disk", Job: "measures the free space of file systems"},
 	{Path: "internal/sys/hugepage", Job: "moves a large heap onto huge pages", May: []string{"internal/work/task"}},
@@ -254,12 +254,12 @@ var Folders = []Folder{
 	{Path: "internal/testkit/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/testkit/servers", "internal/testkit/binary"}},
 	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},
 	{Path: "internal/testkit/containers", Job: "runs the manual's commands for the image and Compose", Test: []string{"internal/testkit/servers"}},
-	{Path: "internal/testkit/compat", Job: "checks that documented programs keep working, and that the data of past releases opens whole", Test: []string{"actors", "actors/host", "internal/gateway/edge", "node", "node/nodetest", "node/config", "presence", "store/postgres"}},
+	{Path: "internal/testkit/compat", Job: "checks that documented programs keep working, and that the data of past releases opens whole", Test: []string{"actors", "actors/host", "internal/gateway/edge", "node", "node/nodetest", "node/config", "presence", "internal/store/postgres"}},
 	{Path: "internal/testkit/localcluster/zonenode", Job: "a node with durable actors that count and hold", May: []string{"actors", "actors/host", "cmd/command", "node", "presence"}},
 	{Path: "internal/testkit/localcluster/tripnode", Job: "a node with room actors that record what they do", May: []string{"actors", "actors/host", "cmd/command", "node", "presence"}},
 	{
 		Path: "internal/testkit/localcluster/...", Job: "a cluster of real processes on one machine, and fault tests on it",
-		May:  []string{"configs", "internal/gateway/...", "presence", "sim", "sdk/go/kith", "internal/work/task", "internal/testkit/port", "internal/testkit/servers"},
+		May:  []string{"configs", "internal/gateway/...", "presence", "internal/sim", "sdk/go/kith", "internal/work/task", "internal/testkit/port", "internal/testkit/servers"},
 		Test: []string{"geo", "internal/testkit/pgtest"},
 	},
 }
@@ -280,33 +280,33 @@ var Arrows = []Arrow{
 	},
 	{
 		[]string{"cluster"},
-		[]string{"actors/...", "store/...", "internal/gateway/...", "redisbridge"},
+		[]string{"actors/...", "internal/store/...", "internal/gateway/...", "redisbridge"},
 		"links carry bytes and the ring places names; a cluster that knows actors would start to decide for them",
 	},
 	{
 		[]string{"redisbridge"},
-		[]string{"actors/...", "store/...", "internal/gateway/...", "cluster"},
+		[]string{"actors/...", "internal/store/...", "internal/gateway/...", "cluster"},
 		"Redis is a tool of whoever is wired to it; with the actors in sight, rules would end up in scripts",
 	},
 	{
 		[]string{"internal/gateway/..."},
-		[]string{"actors/...", "store/...", "redisbridge", "cluster"},
+		[]string{"actors/...", "internal/store/...", "redisbridge", "cluster"},
 		"the edge says in ports.go what it needs, so that it can be tested without a node behind it",
 	},
 	{
-		[]string{"actors/...", "presence", "registry", "geo"},
-		[]string{"store/...", "internal/gateway/...", "redisbridge", "cluster", "wire/..."},
+		[]string{"actors/...", "presence", "internal/registry", "geo"},
+		[]string{"internal/store/...", "internal/gateway/...", "redisbridge", "cluster", "internal/wire/..."},
 		"a Core has no I/O: what it wants done it appends to its Outbox",
 	},
 	{
-		[]string{"store/..."},
-		[]string{"actors/...", "internal/gateway/...", "wire/...", "redisbridge", "cluster"},
+		[]string{"internal/store/..."},
+		[]string{"actors/...", "internal/gateway/...", "internal/wire/...", "redisbridge", "cluster"},
 		"a database keeps what it is given; who is live is decided elsewhere",
 	},
 	{
 		[]string{
-			"geo", "presence", "registry/...", "account", "actors/...", "cluster", "redisbridge", "store/...", "wire/...", "internal/gateway/...", "web", "webhook",
-			"configs", "internal/work/spread", "internal/sys/stack", "internal/work/task", "sim",
+			"geo", "presence", "internal/registry/...", "internal/account", "actors/...", "cluster", "redisbridge", "internal/store/...", "internal/wire/...", "internal/gateway/...", "web", "internal/webhook",
+			"configs", "internal/work/spread", "internal/sys/stack", "internal/work/task", "internal/sim",
 		},
 		[]string{"node/..."},
 		"wiring is the top; what it needs, it passes down",
@@ -322,7 +322,7 @@ var Groups = []Group{
 	{"internal/work/...", general, "work knows nothing of Kith but presence; move the code to its owner"},
 	{
 		"internal/domain/...",
-		[]string{"geo", "presence", "store", "internal/domain/..."}, // store has the interfaces, and no database
+		[]string{"geo", "presence", "internal/store", "internal/domain/..."}, // store has the interfaces, and no database
 		"domain imports no service, gateway or actor, because all of them import it",
 	},
 }
@@ -339,7 +339,7 @@ type ModuleRule struct {
 var forTests = []string{"internal/feed/feedtest", "internal/testkit/binary", "internal/testkit/dnstest", "internal/testkit/leak", "internal/testkit/maptest", "internal/testkit/pgtest", "internal/testkit/port", "internal/testkit/pushtest", "internal/testkit/revtest", "internal/testkit/s3test", "internal/testkit/servers", "internal/testkit/sqlitetest", "internal/testkit/sqlmeter"}
 
 // kits are packages that exist for tests.
-var kits = append([]string{"actors/actorstest", "actors/actorstest/stage", "cluster/clustertest", "registry/registrytest", "store/storetest", "node/nodetest", "internal/gateway/edgetest"}, forTests...)
+var kits = append([]string{"actors/actorstest", "internal/testkit/stage", "internal/testkit/clustertest", "internal/registry/registrytest", "internal/store/storetest", "node/nodetest", "internal/gateway/edgetest"}, forTests...)
 
 // measuring may import any module, since it measures them by themselves, beside
 // Kith.
@@ -358,14 +358,14 @@ var Modules = []ModuleRule{
 	{"github.com/gobwas", []string{"internal/gateway/socket"}, false, "the server's WebSocket has one home"},
 	{
 		"github.com/coder/websocket",
-		[]string{"sdk/go/kith", "sim", "cmd/...", "bench/..."},
+		[]string{"sdk/go/kith", "internal/sim", "cmd/...", "bench/..."},
 		true,
 		"clients use another WebSocket than the server, so that the two check each other",
 	},
-	{"modernc.org/sqlite", []string{"store/sqlite", "internal/testkit/sqlmeter"}, false, "SQL of one dialect in one place"},
-	{"github.com/jackc/pgx", []string{"store/postgres", "internal/testkit/pgtest"}, false, "SQL of one dialect in one place"},
+	{"modernc.org/sqlite", []string{"internal/store/sqlite", "internal/testkit/sqlmeter"}, false, "SQL of one dialect in one place"},
+	{"github.com/jackc/pgx", []string{"internal/store/postgres", "internal/testkit/pgtest"}, false, "SQL of one dialect in one place"},
 	{"github.com/minio/minio-go", []string{"internal/archive", "internal/testkit/s3test", "internal/testkit/servers"}, false, "timeouts and error rules for the object store are in one place"},
-	{"github.com/pressly/goose", []string{"store/sqlite", "store/postgres"}, false, "migrations belong to their database"},
+	{"github.com/pressly/goose", []string{"internal/store/sqlite", "internal/store/postgres"}, false, "migrations belong to their database"},
 	{"github.com/danielgtaylor/huma", []string{"internal/gateway/httpapi"}, false, "the HTTP API has one home"},
 	{"github.com/golang-jwt", []string{"internal/gateway/...", "cmd/node/e2e"}, true, "tokens are made and checked at the edge"},
 	{"github.com/SherClockHolmes/webpush-go", []string{"internal/push"}, false, "tests check its messages with an independent implementation"},
@@ -386,16 +386,16 @@ var hiddenTypes = []HiddenRule{
 }
 
 // pure are the packages whose code decides and does nothing else.
-var pure = []string{"geo", "presence", "registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger", "internal/actor/durable", "internal/actor/life", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/followlink", "internal/domain/visibility", "actors/user/internal/position"}
+var pure = []string{"geo", "presence", "internal/registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger", "internal/actor/durable", "internal/actor/life", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/followlink", "internal/domain/visibility", "actors/user/internal/position"}
 
 // shareCombiners are the folders and files that may combine shares, with the reason.
 var shareCombiners = map[string]string{
-	"internal/domain/visibility":            "it defines the rule",
-	"actors/user":                           "its packed form has a property test against the rule",
-	"presence/lastknown.go":                 "Audience is a part of that packed form",
-	"store/internal/sqlstore/lateshare.go":  "it merges a late choice into a share",
-	"store/internal/sqlstore/operations.go": "it narrows a share before storing it",
-	"store/sqlite/restore_apply.go":         "it merges the shares of two databases",
+	"internal/domain/visibility":                     "it defines the rule",
+	"actors/user":                                    "its packed form has a property test against the rule",
+	"presence/lastknown.go":                          "Audience is a part of that packed form",
+	"internal/store/internal/sqlstore/lateshare.go":  "it merges a late choice into a share",
+	"internal/store/internal/sqlstore/operations.go": "it narrows a share before storing it",
+	"internal/store/sqlite/restore_apply.go":         "it merges the shares of two databases",
 }
 
 // coreImports are packages that no Core imports.

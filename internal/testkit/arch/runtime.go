@@ -16,7 +16,7 @@ func CheckRuntime(t *Tree) (breaches []Breach) {
 	for _, f := range t.Go {
 		for _, spec := range f.Imports() {
 			to, _ := internal(importPath(spec))
-			if f.Dir == "actors/host" && !f.Test && !strings.HasPrefix(path.Base(f.Path), "ports") && slices.Contains([]string{"presence", "registry"}, to) {
+			if f.Dir == "actors/host" && !f.Test && !strings.HasPrefix(path.Base(f.Path), "ports") && slices.Contains([]string{"presence", "internal/registry"}, to) {
 				breaches = append(breaches, Breach{t.at(spec.Pos()), "in the host, only ports*.go may import " + to})
 			}
 		}

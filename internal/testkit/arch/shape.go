@@ -53,7 +53,7 @@ func CheckSizes(t *Tree) []Breach {
 		}
 	}
 	if wiring > maxNode {
-		breaches = append(breaches, Breach{"node", fmt.Sprintf("%d lines, and %d is the most: move what is not wiring to node/internal", wiring, maxNode)})
+		breaches = append(breaches, Breach{"node", fmt.Sprintf("%d lines, and %d is the most: move what is not wiring to internal/node", wiring, maxNode)})
 	}
 	return slices.Concat(breaches, stale("longFunctions", longFunctions, excused))
 }

@@ -44,7 +44,7 @@ func TestR7_package_names(t *testing.T) {
 		{"an empty comment", "wire/x.go", "//\npackage wire\n", []string{"no comment"}},
 		{"a comment on something else", "wire/x.go", "// Not the package.\n\npackage wire\n", []string{"no comment"}},
 	})
-	requireBreaches(t, CheckPackages(tree(t, map[string]string{"wire/a.go": "package wire\n", "wire/doc.go": doc("wire")})))
+	requireBreaches(t, CheckPackages(tree(t, map[string]string{"wire/a.go": "package wire\n", "internal/wire/doc.go": doc("internal/wire")})))
 }
 
 func TestR9_text(t *testing.T) {

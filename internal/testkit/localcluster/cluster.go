@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/sim"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/sim"
 )
 
 // Programs maps the programs that a cluster needs to their Debian packages.

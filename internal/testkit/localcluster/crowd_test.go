@@ -18,9 +18,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/sim"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/sdk/go/kith"
-	"github.com/kith-nearby/kith/sim"
 )
 
 // orbit is the radius in metres of the circle on which a person moves around their home.

@@ -17,8 +17,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/sim"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
-	"github.com/kith-nearby/kith/sim"
 )
 
 // Each person of the textbook population has 400 friends: 40 online, and 4 of those in range.
@@ -112,7 +112,7 @@ func textbookDatabase(t *testing.T, release string, people []sim.Human) string {
 	pairs, hash := textbookPairs(people), sha256.New()
 	fmt.Fprint(hash, pairs, run(t, "postgres", "--version"), filepath.Base(release))
 	if release == "" {
-		migrations, err := filepath.Glob("../../../store/postgres/migrations/*.sql")
+		migrations, err := filepath.Glob("../../store/postgres/migrations/*.sql")
 		require.NoError(t, err)
 		require.NotEmpty(t, migrations)
 		fmt.Fprint(hash, run(t, "cat", migrations...))

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/store/sqlite"
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 )
 
 var migrated = sync.OnceValues(func() ([]byte, error) {

@@ -38,7 +38,7 @@ func TestPrepare_MissingProgramsFailOnlyInCI(t *testing.T) {
 }
 
 func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {
-	packages := []string{"account", "actors/user", "node/scenarios", "sdk/scenarios", "store/postgres", "web"}
+	packages := []string{"internal/account", "actors/user", "node/scenarios", "sdk/scenarios", "internal/store/postgres", "web"}
 	in := func(dirs ...string) []string {
 		for i := range dirs {
 			dirs[i] = module + dirs[i]
@@ -47,11 +47,11 @@ func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {
 	}
 	require.Equal(t, [][]string{
 		in("actors/user"),
-		slices.Concat(raceFlags, []string{"-p", "2"}, in("node/scenarios", "account")),
+		slices.Concat(raceFlags, []string{"-p", "2"}, in("node/scenarios", "internal/account")),
 		slices.Concat(raceFlags, in("sdk/scenarios")),
-		slices.Concat(raceFlags, in("web", "store/postgres")),
+		slices.Concat(raceFlags, in("web", "internal/store/postgres")),
 	}, options{tier: integration, race: true}.runs(packages))
-	require.Equal(t, [][]string{in("node/scenarios", "web", "store/postgres", "actors/user", "account", "sdk/scenarios")}, options{tier: unit}.runs(packages))
+	require.Equal(t, [][]string{in("node/scenarios", "web", "internal/store/postgres", "actors/user", "internal/account", "sdk/scenarios")}, options{tier: unit}.runs(packages))
 	for _, dir := range slices.Concat(early, longest, sequential) {
 		require.DirExists(t, "../../../"+dir)
 	}

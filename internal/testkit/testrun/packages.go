@@ -14,7 +14,7 @@ const module = "github.com/kith-nearby/kith/"
 // longest are the packages whose integration tests keep browsers, PostgreSQL or other processes busy,
 // in an order that leaves none to run alone.
 var longest = []string{
-	"web", "store/postgres", "cmd/internal/cli", "cmd/node/e2e", "sdk/js", "sdk/dart", "internal/testkit/localcluster",
+	"web", "internal/store/postgres", "cmd/internal/cli", "cmd/node/e2e", "sdk/js", "sdk/dart", "internal/testkit/localcluster",
 }
 
 // solitary is the package whose integration tests run by themselves. Its nodes share one process,
@@ -22,19 +22,19 @@ var longest = []string{
 const solitary = "sdk/scenarios"
 
 // early are the packages that start first, because their tests take long or mostly wait.
-var early = []string{"node/scenarios", "redisbridge", "store/sqlite", "internal/gateway/socket", "cluster", "webhook", "actors/host"}
+var early = []string{"node/scenarios", "redisbridge", "internal/store/sqlite", "internal/gateway/socket", "cluster", "internal/webhook", "actors/host"}
 
 // sequential are the packages whose tests compute on one goroutine. They run without the race
 // detector, which would find nothing and take five times as long.
 var sequential = []string{
-	"node/internal/worlds", "actors/actorstest/stage", "actors/user", "actors/actorstest", "actors/instance", "actors/reaper", "bench/places",
-	"geo", "internal/rendezvous", "internal/testkit/arch", "cmd/internal/trackfile", "node/config", "presence", "registry", "wire",
+	"internal/node/worlds", "internal/testkit/stage", "actors/user", "actors/actorstest", "actors/instance", "actors/reaper", "bench/places",
+	"geo", "internal/rendezvous", "internal/testkit/arch", "cmd/internal/trackfile", "node/config", "presence", "internal/registry", "internal/wire",
 }
 
 // sequentialTests are, by package, the tests that run without the race detector too.
 var sequentialTests = map[string]string{
 	// They migrate files up and down on one goroutine, and the detector makes each of SQLite's allocations cost five times as much.
-	"store/sqlite": "^TestRestore_",
+	"internal/store/sqlite": "^TestRestore_",
 	// They play scripts twice, one event at a time. Other tests take the same paths concurrently.
 	"node/scenarios": "^TestIndirectLeaks",
 }

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/sim"
 	"github.com/kith-nearby/kith/internal/testkit/localcluster"
 	"github.com/kith-nearby/kith/sdk/go/kith"
-	"github.com/kith-nearby/kith/sim"
 )
 
 const (

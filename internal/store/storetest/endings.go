@@ -1,0 +1,120 @@
+package storetest
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/work/job"
+	"github.com/kith-nearby/kith/presence"
+)
+
+func onePair(a, b presence.PublicID) iter.Seq2[store.Pair, error] {
+	return func(yield func(store.Pair, error) bool) { yield(store.Pair{A: a, B: b}, nil) }
+}
+
+// operatorPaths are the ways in which the operator makes a friendship. Each reports whether it was
+// refused because a user had ended it.
+func operatorPaths(t *testing.T, db store.Database) map[string]func(ctx context.Context, a, b store.User) (refused bool) {
+	return map[string]func(context.Context, store.User, store.User) bool{
+		"one pair": func(ctx context.Context, a, b store.User) bool {
+			_, err := db.Do(ctx, store.Befriend, a.ID, b.ID, now)
+			if errors.Is(err, store.ErrRemoved) {
+				return true
+			}
+			require.NoError(t, err)
+			return false
+		},
+		"list": func(ctx context.Context, a, b store.User) bool {
+			r, err := db.ReplaceFriends(ctx, a.Public, publicIDs(b))
+			require.NoError(t, err)
+			return len(r.Skipped) == 1
+		},
+		"import": func(ctx context.Context, a, b store.User) bool {
+			stats, err := db.ImportFriends(ctx, onePair(a.Public, b.Public), now, nil)
+			require.NoError(t, err)
+			return stats.Removed == 1
+		},
+	}
+}
+
+func testRemovalsOfUsersLast(t *testing.T, s *fixture, db store.Database) {
+	ctx := t.Context()
+	histories := map[string]struct {
+		steps []step
+		lasts bool
+	}{
+		"a removes":                 {[]step{{store.Remove, false}}, true},
+		"b removes":                 {[]step{{store.Remove, true}}, true},
+		"b blocks and unblocks":     {[]step{{store.Block, true}, {store.Unblock, true}}, true},
+		"a asks again":              {[]step{{store.Remove, true}, {store.Request, false}}, true},
+		"the operator follows":      {[]step{{store.Remove, true}, {store.Separate, false}}, true},
+		"b removes a second time":   {[]step{{store.Remove, true}, {store.Request, false}, {store.Accept, true}, {store.Remove, true}}, true},
+		"b removes during a gap":    {[]step{{store.Separate, false}, {store.Remove, true}}, true},
+		"a withdraws a request":     {[]step{{store.Separate, false}, {store.Request, false}, {store.Remove, false}}, false},
+		"only the operator removes": {[]step{{store.Separate, false}}, false},
+		"they made up in between":   {[]step{{store.Remove, true}, {store.Request, false}, {store.Request, true}, {store.Separate, true}}, false},
+	}
+	for path, befriend := range operatorPaths(t, db) {
+		for name, history := range histories {
+			a, b := s.user(t), s.user(t)
+			friends := func() bool {
+				_, all := s.friends(t, a.ID)
+				return len(all) == 1
+			}
+			s.do(t, store.Befriend, a.ID, b.ID)
+			s.play(t, history.steps, a, b)
+			require.Equal(t, history.lasts, befriend(ctx, a, b), "%s, %s", name, path)
+			require.Equal(t, !history.lasts, friends(), "%s, %s", name, path)
+
+			require.False(t, befriend(ending.Restore(ctx), a, b), "%s, %s", name, path)
+			require.True(t, friends(), "%s, %s", name, path)
+			succeeds(t)(db.ReplaceFriends(ctx, b.Public, nil))
+			require.False(t, befriend(ctx, a, b), "restoring clears the record: %s, %s", name, path)
+
+			s.do(t, store.Remove, b.ID, a.ID)
+			require.True(t, befriend(ctx, a, b), "%s, %s", name, path)
+			succeeds(t)(db.Erase(ctx, a.ID))
+			require.False(t, befriend(ctx, s.create(t, a.Public, now), b), "an erasure clears the record: %s, %s", name, path)
+		}
+	}
+}
+
+func testErasedIDs(t *testing.T, s *fixture, db store.Database) {
+	ctx, kim, newcomer := t.Context(), s.user(t), s.name()
+	erasure := time.UnixMilli(int64(now)).Truncate(time.Second).Add(time.Millisecond)
+	succeeds(t)(db.Erase(job.WithClock(ctx, func() time.Time { return erasure }), kim.ID))
+
+	returns(t, store.ImportStats{Pairs: 1, Users: 1, Erased: 1})(db.ImportFriends(ctx, onePair(kim.Public, newcomer), now, nil))
+	returns(t, store.ImportStats{Pairs: 1, Erased: 1})(db.ImportFriends(ending.Restore(ctx), onePair(newcomer, kim.Public), now, nil))
+	for _, refused := range []context.Context{ending.SkipErased(ctx), ending.OnBehalfOfToken(ctx, erasure.Truncate(time.Second))} {
+		_, _, err := db.Ensure(refused, kim.Public, now)
+		require.ErrorIs(t, err, store.ErrErased)
+		_, created, err := db.Ensure(refused, s.name(), now)
+		returns(t, true)(created, err)
+	}
+
+	later := erasure.Truncate(time.Second).Add(time.Second)
+	again, _, err := db.Ensure(ending.OnBehalfOfToken(ctx, later), kim.Public, now)
+	returns(t, presence.Access{NotBefore: presence.Millis(later.UnixMilli())})(again.Access, err)
+	returns(t, again)(db.User(ctx, kim.Public))
+	returns(t, store.ImportStats{Pairs: 1, Friends: 1})(db.ImportFriends(ctx, onePair(kim.Public, newcomer), now, nil))
+}
+
+func testReplaceSignIns(t *testing.T, s *fixture, db store.Database) {
+	ctx, u, other := t.Context(), s.user(t), s.user(t)
+	expired, unused, others, latest := *secret("expired link"), *secret("unused link"), *secret("another's link"), *secret("latest link")
+	require.NoError(t, db.AddSignIn(ctx, u.ID, expired, now))
+	require.NoError(t, db.AddSignIn(ctx, u.ID, unused, now+1))
+	require.NoError(t, db.AddSignIn(ctx, other.ID, others, now+1))
+	returns(t, 1)(db.ReplaceSignIns(ctx, u.ID, latest, now+1, now))
+	failsWith(t, store.ErrNotFound)(db.SignIn(ctx, unused, now))
+	succeeds(t)(db.SignIn(ctx, others, now))
+	succeeds(t)(db.SignIn(ctx, latest, now))
+}
