@@ -1,11 +1,11 @@
 package actors
 
-import "github.com/kith-nearby/kith/presence"
+import "github.com/kith-nearby/kith/internal/mesh"
 
 // Question carries an Ask to the host of an actor on another node. No Core receives it.
 type Question struct {
 	silent
-	Node    presence.Node // the asker's; the link fills it in
+	Node    mesh.Node // the asker's; the link fills it in
 	Ask     Ask
 	Message Message // nil = the asker no longer waits
 	Key     string  // of a durable actor, which the question starts; "" = none

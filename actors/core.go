@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/actor/life/calls"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -56,16 +58,10 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind%d", uint8(k))
 }
 
-// Node and Nodes let code that knows nothing of users name the nodes of a cluster.
-type (
-	Node  = presence.Node
-	Nodes = presence.Nodes
-)
-
 // Address names an actor.
 type Address struct {
 	Kind Kind
-	Node presence.Node // where it lives; 0 = here
+	Node mesh.Node // where it lives; 0 = here
 	ID   uint64
 }
 
@@ -73,7 +69,7 @@ type Address struct {
 func User(id presence.UserID) Address { return Address{Kind: UserKind, ID: uint64(id)} }
 
 // Room is the address of a room's actor.
-func Room(key presence.RoomKey) Address { return Address{Kind: RoomKind, ID: uint64(key)} }
+func Room(key model.RoomKey) Address { return Address{Kind: RoomKind, ID: uint64(key)} }
 
 // AllRooms addresses every room actor of a node. No room has the key 0.
 var AllRooms = Address{Kind: RoomKind}
@@ -109,7 +105,7 @@ const (
 	Send EffectKind = iota
 	// Start (To, Message): as Send, and starts the actor if there is none.
 	Start
-	// Tell (Conn, Value *presence.RoomNews): news of a room, to one client connection, in
+	// Tell (Conn, Value *model.RoomNews): news of a room, to one client connection, in
 	// order; positions are conflated there.
 	Tell
 	// Consult (Value *RoomWish): what a room wants of the store; answered by Consulted.
@@ -139,14 +135,14 @@ const (
 	Locate
 	// Reply (Ask, Value): answer a question that came from outside.
 	Reply
-	// Cache (Value *presence.Entry): write the user's entry of the location cache.
+	// Cache (Value *model.Entry): write the user's entry of the location cache.
 	// What it replaced comes back only if it is news: Resync if the entry was lost,
 	// Superseded, with its session, if it is of a later one. What one Core has cached is seen by
 	// every Locate that it asks for later. Node is left for the cache to fill in.
 	Cache
-	// Uncache (Value *presence.Entry): delete that entry, if it is of this session.
+	// Uncache (Value *model.Entry): delete that entry, if it is of this session.
 	Uncache
-	// Publish (Value *presence.Transition): tell other services that the view has changed.
+	// Publish (Value *model.Transition): tell other services that the view has changed.
 	Publish
 	// Do (Value registry.Command): ask Redis, gossip or a peer; answered by Done. A
 	// Core has only a few under way at a time, and they may be carried out in any
@@ -180,15 +176,15 @@ func (k EffectKind) String() string { return effectNames[k] }
 type Effect struct {
 	Kind    EffectKind
 	Tracked bool // of Send and Start; Ask holds the argument of Outbox.Track
-	Code    presence.CloseCode
-	Notice  presence.Notice
+	Code    model.CloseCode
+	Notice  model.Notice
 	To      Address
-	Conn    presence.ConnID
+	Conn    model.ConnID
 	User    presence.UserID
 	At      time.Time
 	Message Message
-	Welcome *presence.Welcome
-	Change  *presence.Change
+	Welcome *model.Welcome
+	Change  *model.Change
 	Users   []presence.UserID
 	Ask     Ask
 	Value   any
@@ -206,7 +202,7 @@ type Outbox struct {
 	LastID uint64  // Spawn uses the next one
 	Shared *Shared // of this actor's shard; nil = it has none
 
-	change presence.Change
+	change model.Change
 }
 
 // Reset empties the outbox and lets go of what it pointed to. Counts go on.
@@ -240,7 +236,7 @@ func (o *Outbox) Reset() {
 
 // Change returns an empty Change to fill and push. There is one a Step: nearly
 // every Step pushes one, and it need not be allocated for that.
-func (o *Outbox) Change() *presence.Change { return &o.change }
+func (o *Outbox) Change() *model.Change { return &o.change }
 
 // Count adds n to a counter.
 func (o *Outbox) Count(c Counter, n int) { o.Counts[c] += uint64(n) }
@@ -277,7 +273,7 @@ func (o *Outbox) Spawn(kind Kind, first Message) Address {
 }
 
 // Tell appends news of a room for one connection.
-func (o *Outbox) Tell(conn presence.ConnID, n *presence.RoomNews) {
+func (o *Outbox) Tell(conn model.ConnID, n *model.RoomNews) {
 	o.Effects = append(o.Effects, Effect{Kind: Tell, Conn: conn, Value: n})
 }
 
@@ -285,23 +281,23 @@ func (o *Outbox) Tell(conn presence.ConnID, n *presence.RoomNews) {
 func (o *Outbox) Consult(w *RoomWish) { o.Effects = append(o.Effects, Effect{Kind: Consult, Value: w}) }
 
 // Welcome appends the answer to an Attach.
-func (o *Outbox) Welcome(conn presence.ConnID, w *presence.Welcome) {
+func (o *Outbox) Welcome(conn model.ConnID, w *model.Welcome) {
 	o.Effects = append(o.Effects, Effect{Kind: Welcome, Conn: conn, Welcome: w})
 }
 
 // Push appends a change of view for one connection.
-func (o *Outbox) Push(conn presence.ConnID, c *presence.Change) {
+func (o *Outbox) Push(conn model.ConnID, c *model.Change) {
 	e := o.next()
 	e.Kind, e.Conn, e.Change = Push, conn, c
 }
 
 // Notify appends a notice for one connection.
-func (o *Outbox) Notify(conn presence.ConnID, n presence.Notice) {
+func (o *Outbox) Notify(conn model.ConnID, n model.Notice) {
 	o.Effects = append(o.Effects, Effect{Kind: Notify, Conn: conn, Notice: n})
 }
 
 // Close appends the end of one connection.
-func (o *Outbox) Close(conn presence.ConnID, code presence.CloseCode) {
+func (o *Outbox) Close(conn model.ConnID, code model.CloseCode) {
 	o.Effects = append(o.Effects, Effect{Kind: Close, Conn: conn, Code: code})
 }
 
@@ -351,17 +347,17 @@ func (o *Outbox) Reply(ask Ask, answer any) {
 }
 
 // Cache appends a write to the location cache.
-func (o *Outbox) Cache(e *presence.Entry) {
+func (o *Outbox) Cache(e *model.Entry) {
 	o.Effects = append(o.Effects, Effect{Kind: Cache, Value: e})
 }
 
 // Uncache appends the end of an entry of the location cache.
-func (o *Outbox) Uncache(e *presence.Entry) {
+func (o *Outbox) Uncache(e *model.Entry) {
 	o.Effects = append(o.Effects, Effect{Kind: Uncache, Value: e})
 }
 
 // Publish appends a transition for other services.
-func (o *Outbox) Publish(t *presence.Transition) {
+func (o *Outbox) Publish(t *model.Transition) {
 	o.Effects = append(o.Effects, Effect{Kind: Publish, Value: t})
 }
 
@@ -418,7 +414,7 @@ func (e *Effect) String() string {
 	case Cache, Uncache, Permit:
 		return fmt.Sprintf("%s %v", e.Kind, e.Value)
 	case Publish:
-		t := e.Value.(*presence.Transition)
+		t := e.Value.(*model.Transition)
 		return fmt.Sprintf("publish friend=%d near=%t", t.Friend, t.Near)
 	case Do:
 		return fmt.Sprintf("do %s", describe(e.Value))

@@ -1,11 +1,11 @@
 package actors
 
-import "github.com/kith-nearby/kith/presence"
+import "github.com/kith-nearby/kith/internal/model"
 
 // Counter is something that Cores count, for metrics.
 type Counter uint8
 
-// The counters. GoneBy is followed by one for each presence.Reason.
+// The counters. GoneBy is followed by one for each model.Reason.
 const (
 	Entered         Counter = iota // friends who entered a view
 	GoneBy                         // friends who left a view, by reason
@@ -30,4 +30,4 @@ const (
 )
 
 // GoneFor is the counter of friends who left a view for reason r.
-func GoneFor(r presence.Reason) Counter { return GoneBy + Counter(r) }
+func GoneFor(r model.Reason) Counter { return GoneBy + Counter(r) }

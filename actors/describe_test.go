@@ -6,14 +6,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // A script or a trace shows every field of a command, also of one that embeds
 // what can print itself.
 func TestDo_shows_all_fields(t *testing.T) {
-	life := registry.Life{Instance: presence.Instance{Name: "n1", Epoch: 7}, Boot: "b"}
+	life := registry.Life{Instance: model.Instance{Name: "n1", Epoch: 7}, Boot: "b"}
 	var out actors.Outbox
 	out.Do(registry.Beat{Life: life, Draining: true, Marker: "m"})
 	require.Equal(t, "do Beat{Life:n1#7 Draining:true Marker:m}\n", out.String())

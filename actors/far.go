@@ -1,18 +1,22 @@
 package actors
 
-import "github.com/kith-nearby/kith/presence"
+import (
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/presence"
+)
 
 // WatchFar starts or stops pushing the friends beyond the radius to a connection.
 type WatchFar struct {
 	silent
-	Conn presence.ConnID
+	Conn model.ConnID
 	On   bool
 }
 
 // ListFriends asks for all visible friends, near and far.
 type ListFriends struct {
 	silent
-	Ask Ask // answered by a []presence.Near, once the far friends have replied
+	Ask Ask // answered by a []model.Near, once the far friends have replied
 }
 
 // Subscribe asks a friend for a Told after every report, at any distance, or cancels that.
@@ -20,8 +24,8 @@ type ListFriends struct {
 type Subscribe struct {
 	silent
 	From    presence.UserID
-	Node    presence.Node // the sender's home
-	Version presence.Version
+	Node    mesh.Node // the sender's home
+	Version model.Version
 	Cancel  bool
 	Answer  bool // the sender needs the current position
 }
@@ -32,7 +36,7 @@ type Subscribed struct {
 	From presence.UserID
 }
 
-// ReadLastKnown is the request of a Call. It is answered by a []presence.Sighting: the last
+// ReadLastKnown is the request of a Call. It is answered by a []model.Sighting: the last
 // known positions that Viewer may see, of friends who were heard after Since. A Sighting
 // without a Position says that the friend's is withheld.
 type ReadLastKnown struct {

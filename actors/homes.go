@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -13,7 +15,7 @@ import (
 type Claimed struct {
 	silent
 	User    presence.PublicID
-	Session presence.Session
+	Session model.Session
 	Resume  *Checkpoint // nil = the user was offline
 	Socket  bool        // an Attach follows
 }
@@ -23,7 +25,7 @@ type Claimed struct {
 type Offer struct {
 	silent
 	Ask    Ask
-	Device presence.DeviceID
+	Device model.DeviceID
 }
 
 // Mobility is the answer to an Offer. Its values cross between nodes.
@@ -41,7 +43,7 @@ const (
 type Displaced struct {
 	silent
 	From    presence.UserID
-	Version presence.Version
+	Version model.Version
 }
 
 func (d *Displaced) String() string { return fmt.Sprintf("displaced from=%d v=%d", d.From, d.Version) }
@@ -74,8 +76,8 @@ type CacheLost struct {
 type HandOver struct {
 	silent
 	Ask     Ask
-	Session presence.Session
-	Device  presence.DeviceID // has connected to the new home, which replaces its connection here; "" = none
+	Session model.Session
+	Device  model.DeviceID // has connected to the new home, which replaces its connection here; "" = none
 }
 
 // Renew rewrites the user's entry in the location cache, unless a report has done so
@@ -88,11 +90,11 @@ type Renew struct {
 // Checkpoint is what a new home needs to continue a session without friends noticing.
 // It crosses between nodes of different versions, so its fields are never renamed.
 type Checkpoint struct {
-	Fixes   []presence.Fix // the last precise fix, then a later coarse one; either may be missing
+	Fixes   []model.Fix // the last precise fix, then a later coarse one; either may be missing
 	Heard   presence.Millis
 	Still   bool
 	Tracked bool            // a device reports over HTTP
-	Lasts   presence.Millis // see presence.Lasts
+	Lasts   presence.Millis // see model.Lasts
 	Until   presence.Millis // when the user goes offline unless a device connects or reports
 	Radius  float32         // metres; 0 = the default
 	Devices []DeviceCheckpoint
@@ -103,7 +105,7 @@ type Checkpoint struct {
 	Horizon  presence.Millis // no earlier late fix may be shown
 	CutOff   bool            // see Detach
 
-	Trail []presence.Batch `cbor:",omitempty"` // reports that the user's places have not followed yet
+	Trail []model.Batch `cbor:",omitempty"` // reports that the user's places have not followed yet
 
 	Carried *Carried // nil = the new home reads friendships and settings from the store
 }
@@ -111,7 +113,7 @@ type Checkpoint struct {
 // Carried is the part of a Checkpoint that a login reads from the store and the location cache.
 // It is valid only if the new home has missed no account change of the user.
 type Carried struct {
-	All     presence.Share // with everyone
+	All     model.Share // with everyone
 	AllRev  uint64
 	Latest  uint64          // the latest Rev that the actor knows
 	AsOf    uint32          // its low bits
@@ -121,20 +123,20 @@ type Carried struct {
 	Looked  presence.Millis // when friends were last looked up in the location cache
 	Settled bool            // the view is complete
 
-	Audience *presence.Audience // nil = the previous home keeps no last known positions
+	Audience *model.Audience // nil = the previous home keeps no last known positions
 
-	Watchlist *presence.Watchlist // nil = the user has none
-	Lifts     []presence.Lift     `cbor:",omitempty"`
+	Watchlist *model.Watchlist // nil = the user has none
+	Lifts     []model.Lift     `cbor:",omitempty"`
 }
 
 // CarriedFriend is a friend who is online.
 type CarriedFriend struct {
 	User    presence.UserID
-	Node    presence.Node
-	Share   presence.Share   // of the user with this friend
-	Rev     uint32           // low bits
-	Version presence.Version // low 48 bits of the last one heard; 0 = none
-	Near    *CarriedNear     // nil = not in the view
+	Node    mesh.Node
+	Share   model.Share   // of the user with this friend
+	Rev     uint32        // low bits
+	Version model.Version // low 48 bits of the last one heard; 0 = none
+	Near    *CarriedNear  // nil = not in the view
 
 	GraceEnds presence.Millis `cbor:",omitempty"` // when to send this friend GraceOver; 0 = never
 }
@@ -151,7 +153,7 @@ type CarriedNear struct {
 
 // CarriedMeeting is from where a user looks at strangers, and how long the position has been plausible.
 type CarriedMeeting struct {
-	presence.Meeting
+	model.Meeting
 	Last, From    geo.Point
 	LastAt, Since presence.Millis
 	Placed        bool // From is set
@@ -159,8 +161,8 @@ type CarriedMeeting struct {
 
 // CarriedArea is what `area` friends are shown. A move must not change it between ticks.
 type CarriedArea struct {
-	Places      []presence.Place
-	Dwell       presence.Dwell
+	Places      []model.Place
+	Dwell       model.Dwell
 	Shown       *presence.Position
 	Coarse      *presence.Position // what friends get in place of Shown; nil = Shown
 	Heard, Next presence.Millis
@@ -171,7 +173,7 @@ type CarriedArea struct {
 
 // DeviceCheckpoint is a device's newest fix and its reporting interval.
 type DeviceCheckpoint struct {
-	ID                presence.DeviceID
+	ID                model.DeviceID
 	Seq               uint64
 	Last, Sent, Heard presence.Millis
 	Every             int32 // ms
@@ -181,8 +183,8 @@ type DeviceCheckpoint struct {
 // Motion is what decides whether a device leads.
 type Motion struct {
 	Leads, Moved, Halted, Mock bool
-	Pause                      int32        // ms before its last report
-	Anchor                     presence.Fix // TS 0 = none
+	Pause                      int32     // ms before its last report
+	Anchor                     model.Fix // TS 0 = none
 
 	// Of an unconfirmed jump; JumpHeard 0 = none.
 	JumpFrom, JumpTo       geo.Point
@@ -190,10 +192,10 @@ type Motion struct {
 
 	Carried, Guides bool
 	Doubts          uint8
-	Newest          *presence.Fix // nil = not known
+	Newest          *model.Fix // nil = not known
 
-	Sighting  presence.DeviceSighting
-	Precise   presence.Fix    // where the last precise fix was, and until when
+	Sighting  model.DeviceSighting
+	Precise   model.Fix       // where the last precise fix was, and until when
 	Requested presence.Millis // when the user asked for the device to lead; 0 = no request is waiting
 	SOS       bool            // that request is an SOS
 	Recalled  bool            // Newest is from history, and the device has not repeated it

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -130,15 +132,15 @@ type Ask uint64
 // user has a position, the full view.
 type Attach struct {
 	silent
-	Conn   presence.ConnID
-	Device presence.DeviceID
+	Conn   model.ConnID
+	Device model.DeviceID
 	Radius float32 // metres; 0 = this connection requests none
 }
 
 // Detach takes a client connection from a user.
 type Detach struct {
 	silent
-	Conn   presence.ConnID
+	Conn   model.ConnID
 	CutOff bool // the client did not close it, and is expected to reconnect
 }
 
@@ -146,47 +148,47 @@ type Detach struct {
 // may move the user (user.NewReport). History is no matter of the actor.
 type Report struct {
 	silent
-	Batch  *presence.Batch
+	Batch  *model.Batch
 	Late   int32 // fixes that were left out
 	Future int32 // fixes of the whole backlog that are ahead of the server's clock
 	// Heard is when it came, if that was before a restart of the node; 0 = now.
 	Heard presence.Millis
 	// Whole is the whole backlog, which places need; nil = Batch.
-	Whole *presence.Batch
+	Whole *model.Batch
 }
 
 // TakeLead says that the user is at a device, whose position is to count from now on.
 type TakeLead struct {
 	silent
-	Device presence.DeviceID
+	Device model.DeviceID
 	SOS    bool // the device has sent one
 }
 
 // Rest is a Still: the user is alive and has not moved.
 type Rest struct {
 	silent
-	Device presence.DeviceID
-	Conn   presence.ConnID // 0 = over HTTP
+	Device model.DeviceID
+	Conn   model.ConnID // 0 = over HTTP
 }
 
 // SetRadius changes how far the user sees, in metres. The full view follows.
 type SetRadius struct {
 	silent
 	Radius float32
-	Conn   presence.ConnID // the radius ends with it; 0 = with all that are open now
+	Conn   model.ConnID // the radius ends with it; 0 = with all that are open now
 }
 
 // WatchSelf has the user's own position pushed to a connection, now and on every change.
 type WatchSelf struct {
 	silent
-	Conn presence.ConnID
+	Conn model.ConnID
 }
 
 // SetView says that a connection has gone to the background, which ends its far list, or has
 // come to the foreground, where it needs the full view and the state of each room.
 type SetView struct {
 	silent
-	Conn presence.ConnID
+	Conn model.ConnID
 	On   bool
 }
 
@@ -195,22 +197,22 @@ type SetView struct {
 type ShareChanged struct {
 	silent
 	Friend presence.UserID
-	Share  presence.Share
+	Share  model.Share
 	Rev    uint64
 }
 
 // Lifted says that a restriction of the user has ended.
 type Lifted struct {
 	silent
-	Lift presence.Lift
+	Lift model.Lift
 }
 
 // FriendChanged says that a friendship came or went.
 type FriendChanged struct {
 	silent
-	Friendship presence.Friendship
-	Friends    bool            // false: no longer friends
-	Reason     presence.Reason // what the view says if not
+	Friendship model.Friendship
+	Friends    bool         // false: no longer friends
+	Reason     model.Reason // what the view says if not
 }
 
 // Erased says that the user no longer exists: every connection is closed and
@@ -226,7 +228,7 @@ type LockedOut struct{ silent }
 // Noticed passes a notice on to the user's clients.
 type Noticed struct {
 	silent
-	Notice presence.Notice
+	Notice model.Notice
 }
 
 // ToldKind says what a Told says.
@@ -259,10 +261,10 @@ const (
 type Told struct {
 	silent
 	From        presence.UserID
-	Node        presence.Node // where the sender lives, as the receiver's node numbers it
-	Resumed     bool          // Position is from before a crash, so the receiver may have seen a later one
-	Grace       GraceStage    // of a NotShared
-	Version     presence.Version
+	Node        mesh.Node  // where the sender lives, as the receiver's node numbers it
+	Resumed     bool       // Position is from before a crash, so the receiver may have seen a later one
+	Grace       GraceStage // of a NotShared
+	Version     model.Version
 	Kind        ToldKind
 	Follows     bool               // every further fix will be told: the sender thinks us in range
 	Answer      bool               // the sender wants to be told in return
@@ -282,9 +284,9 @@ func (t *Told) String() string {
 type Hello struct {
 	silent
 	Told  *Told
-	Share presence.Share // how the receiver shares with the sender
-	Rev   uint64         // of the friendship
-	AsOf  uint64         // the latest Rev that the store had given to anything when it was read
+	Share model.Share // how the receiver shares with the sender
+	Rev   uint64      // of the friendship
+	AsOf  uint64      // the latest Rev that the store had given to anything when it was read
 }
 
 func (h *Hello) String() string {
@@ -296,17 +298,17 @@ type FriendsLoaded struct {
 	silent
 	Gone    bool // the user does not exist (any more); nothing else is set
 	Self    presence.PublicID
-	All     presence.Share // with everyone
+	All     model.Share // with everyone
 	AllRev  uint64
-	Friends []presence.Friendship // in order of Friend
-	AsOf    uint64                // the latest Rev that the store had given to anything when it was read
-	Places  []presence.Place
-	Meeting presence.Meeting // with strangers
-	Lead    *presence.Lead   // nil = the store keeps none for this user
-	Err     error            // the store could not be read; try again later
+	Friends []model.Friendship // in order of Friend
+	AsOf    uint64             // the latest Rev that the store had given to anything when it was read
+	Places  []model.Place
+	Meeting model.Meeting // with strangers
+	Lead    *model.Lead   // nil = the store keeps none for this user
+	Err     error         // the store could not be read; try again later
 
-	Watchlist *presence.Watchlist // nil = the user has never had one
-	Lifts     []presence.Lift
+	Watchlist *model.Watchlist // nil = the user has never had one
+	Lifts     []model.Lift
 }
 
 // FriendLoaded is the answer to LoadFriend.
@@ -314,7 +316,7 @@ type FriendLoaded struct {
 	silent
 	// Friendship is as stored; of those who are no friends Friend, and the latest
 	// Rev that the store had given to anything when it was read.
-	Friendship presence.Friendship
+	Friendship model.Friendship
 	Friends    bool
 	Err        error
 }
@@ -322,7 +324,7 @@ type FriendLoaded struct {
 // Remembering is a Place to keep, and its index among those of the user.
 type Remembering struct {
 	Index int
-	Place presence.Place
+	Place model.Place
 }
 
 // Remembered is the answer to Remember.
@@ -336,7 +338,7 @@ type Located struct {
 	silent
 	Asked  []presence.UserID
 	Online []presence.UserID
-	Nodes  []presence.Node // where they live, in the order of Online; nil = all here
+	Nodes  []mesh.Node // where they live, in the order of Online; nil = all here
 	// Partial: beyond this node nobody could be found just now, so those who are
 	// not in Online may be online too.
 	Partial  bool
@@ -362,24 +364,24 @@ type Resync struct{ silent }
 // others. Friends who live there are greeted again.
 type LinksBroke struct {
 	silent
-	With presence.Nodes
+	With mesh.Nodes
 }
 
 // NodesUnreachable tells a user which nodes are alive, but have had no link with this one for so
 // long that their users may have hidden. A LinksBroke follows when the link returns.
 type NodesUnreachable struct {
 	silent
-	Nodes presence.Nodes
+	Nodes mesh.Nodes
 }
 
 // NodesDied tells a user which nodes are dead for longer than anybody may take to come
 // back. Friends who were there, and have not been heard from elsewhere, are offline.
 type NodesDied struct {
 	silent
-	Nodes presence.Nodes
+	Nodes mesh.Nodes
 	// Also selects further friends, whose dead node is not among Nodes yet. It may be nil.
 	Also interface {
-		Has(presence.UserID, presence.Node) bool
+		Has(presence.UserID, mesh.Node) bool
 	}
 }
 
@@ -389,7 +391,7 @@ type NodesDied struct {
 // the one that it was meant for ended.
 type Superseded struct {
 	silent
-	Session presence.Session // the later one
+	Session model.Session // the later one
 }
 
 // Fenced tells a user's actor that its instance was declared dead, or that the store has
@@ -442,7 +444,7 @@ type Review struct {
 	Ask     Ask
 	Near    []presence.UserID // who is near by what was told, in order
 	Spare   []presence.UserID // those of Near who must not be published as gone yet, in order
-	Session presence.Session  // that stored Near; it may be a later one that has died
+	Session model.Session     // that stored Near; it may be a later one that has died
 	// ListMissing makes the answer a []presence.UserID: those of Near who are not known
 	// to be in the view.
 	ListMissing bool

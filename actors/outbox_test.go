@@ -7,14 +7,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // One outbox serves many users, so nothing of a Step may remain for the next.
 func TestResetLeavesNothingBehind(t *testing.T) {
 	var out actors.Outbox
-	near, gone := []presence.Near{{Position: &presence.Position{}}}, []presence.Gone{{User: "ann"}}
-	*out.Change() = presence.Change{Full: true, Near: near, Gone: gone, Self: &presence.Self{}, Far: &presence.Change{}}
+	near, gone := []model.Near{{Position: &presence.Position{}}}, []model.Gone{{User: "ann"}}
+	*out.Change() = model.Change{Full: true, Near: near, Gone: gone, Self: &model.Self{}, Far: &model.Change{}}
 	out.Send(actors.User(1), &actors.Tick{})
 	out.Push(7, out.Change())
 	out.Timer(time.Unix(1, 0))
@@ -24,7 +25,7 @@ func TestResetLeavesNothingBehind(t *testing.T) {
 	out.Reset()
 	require.Empty(t, out.Effects)
 	require.Equal(t, make([]actors.Effect, 4), used)
-	require.Equal(t, &presence.Change{Near: near[:0], Gone: gone[:0]}, out.Change())
+	require.Equal(t, &model.Change{Near: near[:0], Gone: gone[:0]}, out.Change())
 	require.Nil(t, near[0].Position)
 	require.Zero(t, gone[0])
 }

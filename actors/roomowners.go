@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -16,7 +18,7 @@ type FindRoom struct {
 	silent
 	User presence.UserID
 	Room presence.RoomID
-	Key  presence.RoomKey
+	Key  model.RoomKey
 }
 
 func (m *FindRoom) String() string { return fmt.Sprintf("find-room %s key=%d", m.Room, m.Key) }
@@ -24,8 +26,8 @@ func (m *FindRoom) String() string { return fmt.Sprintf("find-room %s key=%d", m
 // RoomFound answers FindRoom.
 type RoomFound struct {
 	silent
-	Room  presence.RoomKey
-	Owner presence.Node // 0 = this node
+	Room  model.RoomKey
+	Owner mesh.Node // 0 = this node
 }
 
 func (m *RoomFound) String() string { return fmt.Sprintf("room-found %d owner=%d", m.Room, m.Owner) }
@@ -34,7 +36,7 @@ func (m *RoomFound) String() string { return fmt.Sprintf("room-found %d owner=%d
 type Grant struct {
 	silent
 	Room    presence.RoomID
-	Key     presence.RoomKey
+	Key     model.RoomKey
 	Until   time.Time // zero = suspended until the next Grant
 	Revoked bool      // the room must stop, and confirm that with a Roll
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,9 +22,9 @@ const (
 // asked, and gets the room's state; the others get it if the user was not there before.
 type Join struct {
 	silent
-	Stay presence.Stay
-	Conn presence.ConnID // 0 = nobody did
-	Full bool            `cbor:",omitempty"` // the room has no seat, and the user waits for one
+	Stay model.Stay
+	Conn model.ConnID // 0 = nobody did
+	Full bool         `cbor:",omitempty"` // the room has no seat, and the user waits for one
 }
 
 func (m *Join) String() string { return fmt.Sprintf("join %v conn=%d", m.Stay, m.Conn) }
@@ -31,16 +33,16 @@ func (m *Join) String() string { return fmt.Sprintf("join %v conn=%d", m.Stay, m
 type Quit struct {
 	silent
 	Ask   Ask // 0 = nobody waits; answered by true
-	Room  presence.RoomKey
+	Room  model.RoomKey
 	Why   presence.Why
-	Visit uint64          // the last that is over; 0 = all
-	Conn  presence.ConnID // who asked, and needs no news of it; 0 = nobody did
+	Visit uint64       // the last that is over; 0 = all
+	Conn  model.ConnID // who asked, and needs no news of it; 0 = nobody did
 }
 
 // HideIn says whether a user's positions are hidden in a room.
 type HideIn struct {
 	silent
-	Room   presence.RoomKey
+	Room   model.RoomKey
 	Hidden bool
 }
 
@@ -50,7 +52,7 @@ type HideIn struct {
 type Withdrawn struct {
 	silent
 	User presence.UserID
-	Rev  uint64 // see presence.KeptPosition
+	Rev  uint64 // see model.KeptPosition
 	// Viewer is set for the user's own actor if the position is withdrawn from that friend, who
 	// then gets no grace period.
 	Viewer presence.UserID
@@ -66,20 +68,20 @@ type SeePeers struct {
 // WatchAbsent has a connection told of changes among the absent by events, instead of states.
 type WatchAbsent struct {
 	silent
-	Conn presence.ConnID
+	Conn model.ConnID
 }
 
 // News is what a room tells a peer.
 type News struct {
 	silent
-	Room   presence.RoomKey
+	Room   model.RoomKey
 	Visit  uint64 // of the peer
 	Tenure uint64 // of the sender; 0 = it has none
 	Sent   uint64 // with a state: see Seated
-	News   *presence.RoomNews
-	Conn   presence.ConnID // for this connection only; 0 = for all…
-	Except presence.ConnID // …but this one
-	Last   bool            // the user is in the room no more
+	News   *model.RoomNews
+	Conn   model.ConnID // for this connection only; 0 = for all…
+	Except model.ConnID // …but this one
+	Last   bool         // the user is in the room no more
 
 	Refresh bool `cbor:",omitempty"` // a state for the connections that get no AbsentChanged
 }
@@ -97,13 +99,13 @@ type Shown struct {
 // with the state. The user's actor repeats it periodically, which repairs any lost message.
 type Enter struct {
 	silent
-	Stay    presence.Stay
-	Conn    presence.ConnID // of Join
+	Stay    model.Stay
+	Conn    model.ConnID // of Join
 	Shown   Shown
-	Node    presence.Node // of the sender
-	Seq     uint64        // echoed by Seated; 0 = no confirmation is wanted
-	Reviews uint64        // see CurbsChanged
-	Behind  bool          // News was lost: all connections need the state
+	Node    mesh.Node // of the sender
+	Seq     uint64    // echoed by Seated; 0 = no confirmation is wanted
+	Reviews uint64    // see CurbsChanged
+	Behind  bool      // News was lost: all connections need the state
 
 	AbsentEvents bool `cbor:",omitempty"` // a connection wants AbsentChanged
 	NoRefresh    bool `cbor:",omitempty"` // no connection needs a state instead
@@ -115,8 +117,8 @@ func (m *Enter) String() string { return fmt.Sprintf("enter %v conn=%d", m.Stay,
 // Seated confirms an Enter.
 type Seated struct {
 	silent
-	Room   presence.RoomKey
-	Node   presence.Node // of the sender
+	Room   model.RoomKey
+	Node   mesh.Node // of the sender
 	Tenure uint64
 	Seq    uint64 // of the latest Enter
 	Sent   uint64 // how many News the peer was sent, so that a loss can be detected
@@ -130,10 +132,10 @@ func (m *Seated) String() string {
 type StaysChanged struct{ silent }
 
 // ResumeStays is a Call that makes a user present in all their rooms. The value of its Result
-// is a []presence.Stay, in which Visit is 0 for a room that has no seat.
+// is a []model.Stay, in which Visit is 0 for a room that has no seat.
 type ResumeStays struct {
 	User presence.UserID
-	Room presence.RoomKey // only this room, and only if the user is absent from it; 0 = all
+	Room model.RoomKey // only this room, and only if the user is absent from it; 0 = all
 }
 
 // Placed says where a peer is.
@@ -142,16 +144,16 @@ type Placed struct {
 	User    presence.UserID
 	Visit   uint64
 	Shown   Shown
-	Room    presence.RoomKey
-	Node    presence.Node // of the sender
-	Reviews uint64        // see CurbsChanged
+	Room    model.RoomKey
+	Node    mesh.Node // of the sender
+	Reviews uint64    // see CurbsChanged
 }
 
 // Nobody asks the sender to enter again if the room's actor is not running.
 func (m *Placed) Nobody() (Address, Message) { return UserAt(m.User, m.Node), &Greet{Room: m.Room} }
 
 // UserAt is the address of a user's actor at a node.
-func UserAt(id presence.UserID, node presence.Node) Address {
+func UserAt(id presence.UserID, node mesh.Node) Address {
 	return Address{Kind: UserKind, Node: node, ID: uint64(id)}
 }
 
@@ -174,9 +176,9 @@ type Part struct {
 	User  presence.UserID
 	Visit uint64
 	Why   presence.Why
-	Conn  presence.ConnID // of Quit
-	Room  presence.RoomKey
-	Node  presence.Node // of the sender
+	Conn  model.ConnID // of Quit
+	Room  model.RoomKey
+	Node  mesh.Node // of the sender
 }
 
 // Nobody tells the sender that there is no room to wait for.
@@ -193,7 +195,7 @@ type Forget struct {
 // RoomChanged says what a room is now.
 type RoomChanged struct {
 	silent
-	Room *presence.Room
+	Room *model.Room
 }
 
 // CloseRoom ends a room, which the store has no more.
@@ -203,8 +205,8 @@ type CloseRoom struct{ silent }
 // longer served at the sender's node.
 type Greet struct {
 	silent
-	Room presence.RoomKey
-	Node presence.Node // of the sender
+	Room model.RoomKey
+	Node mesh.Node // of the sender
 }
 
 func (m *Greet) String() string { return fmt.Sprintf("greet %d", m.Room) }
@@ -218,8 +220,8 @@ type Say struct {
 	Room presence.RoomID
 	Text string
 	Data []byte
-	Node presence.Node // of the sender
-	Key  string        `cbor:",omitempty"` // see presence.RoomMessage
+	Node mesh.Node // of the sender
+	Key  string    `cbor:",omitempty"` // see presence.RoomMessage
 }
 
 // Nobody refuses the message if the room's actor is not running.
@@ -235,7 +237,7 @@ type Signal struct {
 	Room presence.RoomID
 	To   presence.PublicID
 	Data []byte
-	Node presence.Node // of the sender
+	Node mesh.Node // of the sender
 }
 
 // Nobody refuses the signal if the room's actor is not running.
@@ -309,15 +311,15 @@ func (w *RoomWish) String() string {
 type Consulted struct {
 	silent
 	Wish     *RoomWish
-	Gone     bool           // there is no such room (any more); nothing else is set
-	Room     *presence.Room // ServeRoom, ReadRoster
-	Tenure   uint64         // ServeRoom: later than all before; ReadRoster, SaveMessages: the latest
-	Curbs    []presence.Curb
-	Stay     presence.Stay              // ReadCurbs: as stored, unless Visit is the current one
+	Gone     bool        // there is no such room (any more); nothing else is set
+	Room     *model.Room // ServeRoom, ReadRoster
+	Tenure   uint64      // ServeRoom: later than all before; ReadRoster, SaveMessages: the latest
+	Curbs    []model.Curb
+	Stay     model.Stay                 // ReadCurbs: as stored, unless Visit is the current one
 	Outsider bool                       // ReadCurbs: the user does not belong to the room
 	Full     bool                       // ReadCurbs: the user was absent, and the seat has been taken
 	Present  map[presence.UserID]uint64 // ReadRoster, ReadCurbs: visits by user
-	Members  []presence.RoomMember      // ServeRoom, ReadRoster, ReadMembers
+	Members  []model.RoomMember         // ServeRoom, ReadRoster, ReadMembers
 	Messages []*presence.RoomMessage    // ServeRoom
 	Err      error                      // the store did not answer
 }
@@ -328,8 +330,8 @@ type Consulted struct {
 type Roll struct {
 	silent
 	Room   presence.RoomID
-	Key    presence.RoomKey // distinguishes successive rooms with the same id
-	Served bool             // false: not any more
+	Key    model.RoomKey // distinguishes successive rooms with the same id
+	Served bool          // false: not any more
 	Peers  []RollPeer
 }
 
@@ -339,7 +341,7 @@ func (m *Roll) String() string {
 
 // RollPeer is one of them, as the registry names them.
 type RollPeer struct {
-	Peer    presence.PeerID
-	Guest   presence.GuestID
+	Peer    model.PeerID
+	Guest   model.GuestID
 	Version uint64 // rises each time that the guest comes
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -23,7 +25,7 @@ var Mirror = Address{Kind: MirrorKind, ID: 1}
 // SeeStrangers says that a user wants to see strangers and be seen by them, or no more.
 type SeeStrangers struct {
 	silent
-	presence.Meeting // until 0: no more
+	model.Meeting // until 0: no more
 }
 
 // Appear says that a user is in a cell until the tick after the next. It is said again
@@ -31,11 +33,11 @@ type SeeStrangers struct {
 type Appear struct {
 	silent
 	User    presence.UserID
-	Node    presence.Node // where the user lives; set by the receiving node
-	Session presence.Session
+	Node    mesh.Node // where the user lives; set by the receiving node
+	Session model.Session
 	At      geo.Point // the centre of the told cell: nothing finer leaves a user's actor
 	Name    string
-	Seen    presence.Lately
+	Seen    model.Lately
 	Card    string `cbor:",omitempty"`
 
 	// Guarded replaces User, At, Name, Seen and Card for a user that release 0.5 would list in
@@ -45,8 +47,8 @@ type Appear struct {
 }
 
 // NewAppear returns the announcement of a user in a privacy cell with a side in metres.
-func NewAppear(session presence.Session, side int, who Attendee) *Appear {
-	if who.Pool != "" || side != presence.FineSide {
+func NewAppear(session model.Session, side int, who Attendee) *Appear {
+	if who.Pool != "" || side != model.FineSide {
 		return &Appear{Session: session, Guarded: &who, Side: side}
 	}
 	return &Appear{Session: session, User: who.User, At: who.At, Name: who.Name, Seen: who.Seen, Card: who.Card}
@@ -57,7 +59,7 @@ func (a *Appear) Attendee() (who Attendee, side int) {
 	if a.Guarded != nil {
 		return *a.Guarded, a.Side
 	}
-	return Attendee{User: a.User, At: a.At, Name: a.Name, Seen: a.Seen, Card: a.Card}, presence.FineSide
+	return Attendee{User: a.User, At: a.At, Name: a.Name, Seen: a.Seen, Card: a.Card}, model.FineSide
 }
 
 func (a *Appear) String() string {
@@ -70,7 +72,7 @@ type Attendee struct {
 	User             presence.UserID
 	At               geo.Point // the centre
 	Name, Card, Pool string
-	Seen             presence.Lately
+	Seen             model.Lately
 }
 
 // ReadListed is a cell's Call for the people that the store lists in it at a tick. The
@@ -117,7 +119,7 @@ func (l ListFailure) Format(f fmt.State, _ rune) { _, _ = fmt.Fprint(f, "list-fa
 type Disappear struct {
 	silent
 	User    presence.UserID
-	Session presence.Session
+	Session model.Session
 }
 
 // LookAround asks who may be shown to a user who looks from a told cell. It starts the mirror.
@@ -145,7 +147,7 @@ func (s *Surroundings) String() string { return fmt.Sprintf("surroundings crowds
 // Surrounding is a Crowd and how far it is.
 type Surrounding struct {
 	*Crowd
-	Bucket presence.Bucket
+	Bucket model.Bucket
 }
 
 // Crowd is the people in one privacy cell and pool at a tick. In a CrowdShown it may be a part
@@ -161,10 +163,10 @@ func (c *Crowd) String() string { return fmt.Sprintf("crowd people=%d", len(c.Pe
 
 // Passer is somebody in a Crowd. Thousands cross nodes at once, so its fields are numbered.
 type Passer struct {
-	Place uint64          `cbor:"1,keyasint"` // see presence.Strangers.Place
+	Place uint64          `cbor:"1,keyasint"` // see model.Strangers.Place
 	User  presence.UserID `cbor:"2,keyasint"`
 	Name  string          `cbor:"3,keyasint,omitempty"`
-	Seen  presence.Lately `cbor:"4,keyasint,omitempty"`
+	Seen  model.Lately    `cbor:"4,keyasint,omitempty"`
 	Card  string          `cbor:"5,keyasint,omitempty"`
 }
 
@@ -172,7 +174,7 @@ type Passer struct {
 // its life Life.
 type ShowCrowd struct {
 	silent
-	Node  presence.Node // of the mirror that asks; set by the receiving node
+	Node  mesh.Node // of the mirror that asks; set by the receiving node
 	Cell  geo.Cell
 	Life  presence.Millis
 	Since int64
@@ -192,7 +194,7 @@ func (s *ShowCrowd) Nobody() (Address, Message) {
 // CrowdShown is the answer to ShowCrowd, or a part of it.
 type CrowdShown struct {
 	silent
-	Node   presence.Node // of the cell; set by the receiving node
+	Node   mesh.Node // of the cell; set by the receiving node
 	Cell   geo.Cell
 	Life   presence.Millis // when the cell's actor began; 0 = there is none
 	Tick   int64

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
@@ -30,7 +31,7 @@ const (
 type cacheNews struct{ lost, superseded, broken atomic.Int64 }
 
 func (n *cacheNews) Lost(presence.UserID) { n.lost.Add(1) }
-func (n *cacheNews) Superseded(presence.UserID, presence.Instance, presence.Session) {
+func (n *cacheNews) Superseded(presence.UserID, model.Instance, model.Session) {
 	n.superseded.Add(1)
 }
 func (n *cacheNews) Discontinuity(string, redisbridge.DiscontinuityKind) { n.broken.Add(1) }
@@ -50,7 +51,7 @@ func openCacheSide(b *testing.B, address string) *cacheSide {
 	b.Helper()
 	s := &cacheSide{options: redisbridge.DefaultCacheOptions(), r: rand.New(rand.NewPCG(3, 4))}
 	o := &s.options
-	o.Shards, o.Stage, o.Node = []string{"redis://" + address}, cacheStage, presence.Instance{Name: "n1", Epoch: 1_800_000_000_000}
+	o.Shards, o.Stage, o.Node = []string{"redis://" + address}, cacheStage, model.Instance{Name: "n1", Epoch: 1_800_000_000_000}
 	o.RoundTrip = func(_ string, _ time.Duration, writes int) { s.written.Add(int64(writes)) }
 	var err error
 	if s.Cache, err = redisbridge.OpenCache(*o, &s.news); err != nil {
@@ -69,7 +70,7 @@ func openCacheSide(b *testing.B, address string) *cacheSide {
 // put sends a fix of user i; like a user's actor, it makes an entry for each.
 func (s *cacheSide) put(i int, first bool) {
 	s.sent++
-	s.Put(presence.UserID(i+1), &presence.Entry{
+	s.Put(presence.UserID(i+1), &model.Entry{
 		User: s.names[i], TS: 1_800_000_000_123 + presence.Millis(s.sent), Accuracy: 8.5, Located: true,
 		At:   geo.Point{Lat: 481_234_567 + s.r.Int32N(1_000_000), Lng: 111_234_567 + s.r.Int32N(1_000_000)},
 		Node: s.options.Node, Session: 1_700_000_000_000_000, First: first,
@@ -159,7 +160,7 @@ func (s *cacheSide) check(b *testing.B) {
 	if int64(st.Written) != s.sent || st.Full+st.Dropped+st.Errors+st.Malformed > 0 || s.news.lost.Load()+s.news.superseded.Load()+s.news.broken.Load() > 0 {
 		b.Fatalf("of %d fixes: %+v", s.sent, st)
 	}
-	late := presence.Entry{User: s.names[0], Node: presence.Instance{Name: "n2", Epoch: 1}, Session: presence.Session(time.Now().UnixMicro())}
+	late := model.Entry{User: s.names[0], Node: model.Instance{Name: "n2", Epoch: 1}, Session: model.Session(time.Now().UnixMicro())}
 	s.Put(1, &late)
 	s.sent++
 	s.put(0, false)

@@ -17,6 +17,7 @@ import (
 	"github.com/kith-nearby/kith/internal/feed/feedtest"
 	"github.com/kith-nearby/kith/internal/feed/publisher"
 	feedring "github.com/kith-nearby/kith/internal/feed/ring"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -41,8 +42,8 @@ func newFeedUsers(n int) (users feedUsers) {
 }
 
 // position allocates, as a user's Core does.
-func (u feedUsers) position(i int, ts presence.Millis) *presence.FeedPosition {
-	return &presence.FeedPosition{User: presence.UserID(i + 1), Name: u[i], At: geo.Point{Lat: 481_234_567 + int32(i), Lng: 111_234_567}, TS: ts}
+func (u feedUsers) position(i int, ts presence.Millis) *model.FeedPosition {
+	return &model.FeedPosition{User: presence.UserID(i + 1), Name: u[i], At: geo.Point{Lat: 481_234_567 + int32(i), Lng: 111_234_567}, TS: ts}
 }
 
 // BenchmarkFeedPublish creates, hashes, queues, encodes and publishes one position per user

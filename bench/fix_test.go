@@ -7,6 +7,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -39,10 +40,10 @@ func newWalker(distances []float64, path func(from geo.Point) []geo.Point) *walk
 		t.friends[0] = append(t.friends[0], presence.UserID(i+2))
 	}
 	w := &walker{router: newRouter(t), path: path(home)}
-	w.report = report(walkerID, 1, "phone", presence.Fix{}, w.now)
+	w.report = report(walkerID, 1, "phone", model.Fix{}, w.now)
 	for i := range t.homes {
 		id := presence.UserID(i + 1)
-		w.send(id, &actors.Attach{Conn: presence.ConnID(id), Device: "phone"})
+		w.send(id, &actors.Attach{Conn: model.ConnID(id), Device: "phone"})
 		w.friendFix(i)
 		w.advance(time.Second)
 	}
@@ -53,7 +54,7 @@ func newWalker(distances []float64, path func(from geo.Point) []geo.Point) *walk
 func (w *walker) friendFix(i int) {
 	w.seq++
 	id := presence.UserID(i + 1)
-	w.send(id, report(id, presence.ConnID(id), "phone", newFix(w.town.at(i, w.step), w.seq, w.now), w.now))
+	w.send(id, report(id, model.ConnID(id), "phone", newFix(w.town.at(i, w.step), w.seq, w.now), w.now))
 }
 
 // fix is one Step of the walker. The report is used again: the Core keeps

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/presence"
@@ -38,18 +39,18 @@ type fixStream struct {
 	n     int
 }
 
-func (f *fixStream) next() *presence.Batch {
+func (f *fixStream) next() *model.Batch {
 	if f.n++; f.n%100 == 0 {
 		f.now++
 	}
 	i := f.r.IntN(len(f.users))
 	f.seqs[i]++
 	at := geo.Point{Lat: 480_000_000 + f.r.Int32N(10_000_000), Lng: 110_000_000 + f.r.Int32N(10_000_000)}
-	fix := presence.Fix{
+	fix := model.Fix{
 		At: at, Seq: f.seqs[i], TS: f.now, Sent: f.now,
 		Accuracy: 8, Altitude: presence.Unset(), Speed: 1.4, Heading: 90, Battery: 0.8,
 	}
-	return &presence.Batch{User: f.users[i], Device: "phone", Fixes: []presence.Fix{fix}, Received: presence.Micros(f.now * 1000)}
+	return &model.Batch{User: f.users[i], Device: "phone", Fixes: []model.Fix{fix}, Received: presence.Micros(f.now * 1000)}
 }
 
 // fork returns another stream of the same users.
@@ -89,9 +90,9 @@ func openHistory(b *testing.B, dir string) (*sqlite.DB, *fixStream) {
 // durables counts what a Writer made durable.
 type durables struct{ rows, lost atomic.Int64 }
 
-func (d *durables) Durable(b *presence.Batch) { d.rows.Add(int64(len(b.Fixes))) }
-func (d *durables) Lost(*presence.Batch)      { d.lost.Add(1) }
-func (d *durables) Recovered()                {}
+func (d *durables) Durable(b *model.Batch) { d.rows.Add(int64(len(b.Fixes))) }
+func (d *durables) Lost(*model.Batch)      { d.lost.Add(1) }
+func (d *durables) Recovered()             {}
 
 // write lets a Writer with the node's settings take fixes for a time, or until
 // so many rows, whichever is later, and returns what that took.
@@ -129,7 +130,7 @@ type appendFile struct {
 }
 
 // Append implements store.Appender.
-func (a *appendFile) Append(_ context.Context, batches []*presence.Batch) error {
+func (a *appendFile) Append(_ context.Context, batches []*model.Batch) error {
 	a.buf = a.buf[:0]
 	for _, b := range batches {
 		for i := range b.Fixes {
@@ -201,7 +202,7 @@ func again(b *testing.B, db *sqlite.DB, f *fixStream) {
 	}
 	before := count()
 	for range 2 {
-		if err := db.Append(ctx, []*presence.Batch{batch, batch}); err != nil {
+		if err := db.Append(ctx, []*model.Batch{batch, batch}); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -119,10 +120,10 @@ func playMemory(start json.RawMessage, ask func(any) (json.RawMessage, error)) e
 // forgetful is clients who keep nothing.
 type forgetful struct{}
 
-func (forgetful) Welcome(presence.ConnID, *presence.Welcome) {}
-func (forgetful) Push(presence.ConnID, *presence.Change)     {}
-func (forgetful) Notify(presence.ConnID, presence.Notice)    {}
-func (forgetful) Close(presence.ConnID, presence.CloseCode)  {}
+func (forgetful) Welcome(model.ConnID, *model.Welcome) {}
+func (forgetful) Push(model.ConnID, *model.Change)     {}
+func (forgetful) Notify(model.ConnID, model.Notice)    {}
+func (forgetful) Close(model.ConnID, model.CloseCode)  {}
 
 // holding reads the heap profile: how many bytes live of what each line of Kith
 // allocated. The profile is a sample, from which the whole is estimated.

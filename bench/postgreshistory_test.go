@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
@@ -35,7 +36,7 @@ var storedHours = fromEnv("KITH_BENCH_HOURS", 10, strconv.Atoi)
 type walkers struct {
 	r      *rand.Rand
 	users  []presence.UserID
-	last   []presence.Fix
+	last   []model.Fix
 	start  presence.Millis
 	n      int
 	detail bool // fixes have all five optional fields, instead of accuracy alone
@@ -48,15 +49,15 @@ func newWalkers(first, users int, start time.Time) *walkers {
 	for _, i := range w.r.Perm(users) {
 		at := geo.Point{Lat: 480_000_000 + w.r.Int32N(10_000_000), Lng: 110_000_000 + w.r.Int32N(10_000_000)}
 		w.users = append(w.users, presence.UserID(first+i))
-		w.last = append(w.last, presence.Fix{At: at, Altitude: unset, Speed: unset, Heading: unset, Battery: unset})
+		w.last = append(w.last, model.Fix{At: at, Altitude: unset, Speed: unset, Heading: unset, Battery: unset})
 	}
 	return w
 }
 
-func (w *walkers) commit() (batches []*presence.Batch) {
+func (w *walkers) commit() (batches []*model.Batch) {
 	for range commitFixes {
 		i := w.n % len(w.users)
-		b, f := &presence.Batch{User: w.users[i], Device: "phone"}, &w.last[i]
+		b, f := &model.Batch{User: w.users[i], Device: "phone"}, &w.last[i]
 		if f.Seq > 0 && w.r.IntN(100) == 0 && !w.once {
 			b.Fixes = append(b.Fixes, *f)
 		}
@@ -77,7 +78,7 @@ type bareCopy struct {
 	table string
 }
 
-func (c bareCopy) Append(ctx context.Context, batches []*presence.Batch) error {
+func (c bareCopy) Append(ctx context.Context, batches []*model.Batch) error {
 	var rows [][]any
 	for _, b := range batches {
 		for _, f := range b.Fixes {
@@ -129,7 +130,7 @@ func (s *historyServer) serverCPU() time.Duration {
 
 // append makes commits one after another, as a node does.
 func (s *historyServer) append(total *spent, to store.Appender, w *walkers, commits int) {
-	var all [][]*presence.Batch
+	var all [][]*model.Batch
 	for range commits {
 		all = append(all, w.commit())
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -45,16 +46,16 @@ func newHall(rooms, peers int) (*hall, error) {
 	cfg.Now = h.now
 	h.host, err = host.Open(cfg, host.Ports{Clients: forgetful{}, Loader: h, Teller: h, Counsel: h}, []host.Spec{
 		{Kind: actors.UserKind, Placement: host.Sharded, New: func(id uint64, now time.Time) actors.Core {
-			return user.New(&users, presence.UserID(id), presence.Session(now.UnixMicro()))
+			return user.New(&users, presence.UserID(id), model.Session(now.UnixMicro()))
 		}},
-		{Kind: actors.RoomKind, Broadcast: true, New: func(id uint64, _ time.Time) actors.Core { return room.New(&halls, presence.RoomKey(id)) }},
+		{Kind: actors.RoomKind, Broadcast: true, New: func(id uint64, _ time.Time) actors.Core { return room.New(&halls, model.RoomKey(id)) }},
 	}, nil, nil)
 	if err != nil {
 		return nil, err
 	}
 	for i := range rooms * peers {
 		id := presence.UserID(i + 1)
-		h.host.Start(actors.User(id), &actors.Attach{Conn: presence.ConnID(id), Device: "phone"})
+		h.host.Start(actors.User(id), &actors.Attach{Conn: model.ConnID(id), Device: "phone"})
 		h.report(i)
 	}
 	return h, h.rest()
@@ -66,15 +67,15 @@ func (h *hall) now() time.Time { return time.Unix(0, h.clock.Load()) }
 func (h *hall) enter(rooms int) error {
 	for i := range rooms * h.peers {
 		id := presence.UserID(i + 1)
-		key := presence.RoomKey(i/h.peers + 1)
-		h.host.Send(actors.User(id), &actors.Join{Stay: presence.Stay{
+		key := model.RoomKey(i/h.peers + 1)
+		h.host.Send(actors.User(id), &actors.Join{Stay: model.Stay{
 			Room: key, ID: roomID(key), User: id, Public: publicID(id), Role: presence.MemberRole, Visit: uint64(id),
 		}})
 	}
 	return h.rest()
 }
 
-func roomID(key presence.RoomKey) presence.RoomID {
+func roomID(key model.RoomKey) presence.RoomID {
 	return presence.RoomID(fmt.Sprintf("room%d", key))
 }
 
@@ -84,7 +85,7 @@ func (h *hall) report(i int) {
 	h.seq++
 	now, id := h.now(), presence.UserID(i+1)
 	at := geo.Point{Lat: 475_000_000 + int32(h.seq), Lng: 95_000_000 + int32(i)}
-	h.host.Send(actors.User(id), report(id, presence.ConnID(id), "phone", newFix(at, h.seq, now), now))
+	h.host.Send(actors.User(id), report(id, model.ConnID(id), "phone", newFix(at, h.seq, now), now))
 }
 
 // round is 5 seconds of the first room: each peer moves once.
@@ -109,9 +110,9 @@ func (h *hall) LoadFriends(_ context.Context, id presence.UserID) *actors.Friend
 }
 
 // Consult implements host.Counsel.
-func (h *hall) Consult(_ context.Context, key presence.RoomKey, w *actors.RoomWish) *actors.Consulted {
-	return &actors.Consulted{Wish: w, Tenure: 1, Room: &presence.Room{
-		Key: key, ID: roomID(key), Capacity: presence.MaxCapacity, Until: presence.Millis(h.now().Add(24 * time.Hour).UnixMilli()), Rev: 1,
+func (h *hall) Consult(_ context.Context, key model.RoomKey, w *actors.RoomWish) *actors.Consulted {
+	return &actors.Consulted{Wish: w, Tenure: 1, Room: &model.Room{
+		Key: key, ID: roomID(key), Capacity: model.MaxCapacity, Until: presence.Millis(h.now().Add(24 * time.Hour).UnixMilli()), Rev: 1,
 	}}
 }
 
@@ -123,8 +124,8 @@ type inboxes []struct {
 }
 
 // Tell implements host.Teller. Calls for one connection never overlap.
-func (all inboxes) Tell(conn presence.ConnID, n *presence.RoomNews) {
-	if in := &all[conn-1]; n.Event == presence.PeersMoved {
+func (all inboxes) Tell(conn model.ConnID, n *model.RoomNews) {
+	if in := &all[conn-1]; n.Event == model.PeersMoved {
 		in.frame = wire.AppendRoomNews(in.frame[:0], n)
 		in.frames++
 		in.positions += int64(len(n.Positions))
@@ -141,22 +142,22 @@ func (all inboxes) received() (frames, positions int64) {
 // simpleHub is what one writes first: a goroutine that takes positions from a channel and
 // copies each to all peers, under one mutex.
 type simpleHub struct {
-	in   chan presence.RoomPosition
+	in   chan model.RoomPosition
 	done sync.WaitGroup
 	mu   sync.Mutex
-	last map[presence.PublicID]presence.RoomPosition
+	last map[presence.PublicID]model.RoomPosition
 	inboxes
 }
 
 func newSimpleHub(peers int) *simpleHub {
-	h := &simpleHub{in: make(chan presence.RoomPosition, peers), last: map[presence.PublicID]presence.RoomPosition{}, inboxes: make(inboxes, peers)}
+	h := &simpleHub{in: make(chan model.RoomPosition, peers), last: map[presence.PublicID]model.RoomPosition{}, inboxes: make(inboxes, peers)}
 	go func() {
 		for p := range h.in {
-			news := &presence.RoomNews{Room: "room1", Event: presence.PeersMoved, Positions: []presence.RoomPosition{p}}
+			news := &model.RoomNews{Room: "room1", Event: model.PeersMoved, Positions: []model.RoomPosition{p}}
 			h.mu.Lock()
 			h.last[p.User] = p
 			for i := range h.inboxes {
-				h.Tell(presence.ConnID(i+1), news)
+				h.Tell(model.ConnID(i+1), news)
 			}
 			h.mu.Unlock()
 			h.done.Done()
@@ -174,7 +175,7 @@ func (h *simpleHub) round(seq int32) {
 		}
 		h.done.Add(1)
 		id := publicID(presence.UserID(i + 1))
-		h.in <- presence.RoomPosition{User: id, Position: &presence.Position{
+		h.in <- model.RoomPosition{User: id, Position: &presence.Position{
 			User: id, At: geo.Point{Lat: 475_000_000 + seq, Lng: 95_000_000 + int32(i)}, TS: presence.Millis(time.Now().UnixMilli()), Accuracy: 8, Speed: 1.4, Heading: 90, Battery: 0.8,
 		}}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -157,7 +158,7 @@ func (h *socketHub) fix(nc net.Conn, me int, in []byte) error {
 		return bad
 	}
 	id := publicID(presence.UserID(me))
-	frame := ws.MustCompileFrame(ws.NewTextFrame(wire.AppendRoomMoves(nil, "room1", []presence.RoomPosition{{User: id, Position: &presence.Position{
+	frame := ws.MustCompileFrame(ws.NewTextFrame(wire.AppendRoomMoves(nil, "room1", []model.RoomPosition{{User: id, Position: &presence.Position{
 		User: id, At: fix.At, TS: fix.TS, Accuracy: fix.Accuracy, Speed: fix.Speed, Heading: fix.Heading, Battery: fix.Battery,
 	}}})))
 	h.mu.Lock()

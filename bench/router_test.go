@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -33,7 +34,7 @@ func newRouter(t *town) *router {
 	r := &router{town: t, cfg: user.Default(), now: time.Unix(1_800_000_000, 0), cores: map[presence.UserID]*routed{}}
 	for i := range t.homes {
 		id := presence.UserID(i + 1)
-		r.cores[id] = &routed{State: user.New(&r.cfg, id, presence.Session(r.now.UnixMicro()))}
+		r.cores[id] = &routed{State: user.New(&r.cfg, id, model.Session(r.now.UnixMicro()))}
 	}
 	return r
 }

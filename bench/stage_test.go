@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,7 +21,7 @@ type stage struct {
 	town    *town
 	host    *host.Host
 	metrics *prometheus.Registry
-	devices []presence.DeviceID
+	devices []model.DeviceID
 	step    []int // of each user's walk
 	sent    int64 // fixes
 	told    int64 // friends of those who sent them
@@ -29,13 +30,13 @@ type stage struct {
 // newStage starts a host for t. Nobody is online yet. If handled is not nil, it counts
 // the reports that actors have handled.
 func newStage(t *town, clients host.Clients, handled *atomic.Int64) (*stage, error) {
-	s := &stage{town: t, metrics: prometheus.NewRegistry(), devices: make([]presence.DeviceID, len(t.homes)), step: make([]int, len(t.homes))}
+	s := &stage{town: t, metrics: prometheus.NewRegistry(), devices: make([]model.DeviceID, len(t.homes)), step: make([]int, len(t.homes))}
 	users := user.Default()
 	var session atomic.Uint64
 	session.Store(uint64(time.Now().UnixMicro()))
 	specs := []host.Spec{
 		{Kind: actors.UserKind, Placement: host.Sharded, New: func(id uint64, _ time.Time) actors.Core {
-			core := user.New(&users, presence.UserID(id), presence.Session(session.Add(1)))
+			core := user.New(&users, presence.UserID(id), model.Session(session.Add(1)))
 			if handled != nil {
 				return counted{core, handled}
 			}
@@ -85,7 +86,7 @@ func (s *stage) arrive(ctx context.Context) error {
 // enter brings user i online, with a first fix.
 func (s *stage) enter(i int) {
 	s.devices[i] = device()
-	s.host.Start(actors.User(presence.UserID(i+1)), &actors.Attach{Conn: presence.ConnID(i + 1), Device: s.devices[i]})
+	s.host.Start(actors.User(presence.UserID(i+1)), &actors.Attach{Conn: model.ConnID(i + 1), Device: s.devices[i]})
 	s.fix(i)
 }
 
@@ -96,7 +97,7 @@ func (s *stage) fix(i int) {
 	s.sent++
 	s.told += int64(len(s.town.friends[i]))
 	id := presence.UserID(i + 1)
-	s.host.Send(actors.User(id), report(id, presence.ConnID(i+1), s.devices[i], newFix(s.town.at(i, s.step[i]), uint64(s.step[i]), now), now))
+	s.host.Send(actors.User(id), report(id, model.ConnID(i+1), s.devices[i], newFix(s.town.at(i, s.step[i]), uint64(s.step[i]), now), now))
 }
 
 // counter reads the sum of a counter's values whose label has the given value, or of
@@ -144,11 +145,11 @@ type sink struct {
 
 func newSink(users int) *sink { return &sink{rings: make([]ring, users+1)} }
 
-func (s *sink) Welcome(conn presence.ConnID, _ *presence.Welcome) {
+func (s *sink) Welcome(conn model.ConnID, _ *model.Welcome) {
 	s.counts[conn%16].welcomes.Add(1)
 }
 
-func (s *sink) Push(conn presence.ConnID, c *presence.Change) {
+func (s *sink) Push(conn model.ConnID, c *model.Change) {
 	count := &s.counts[conn%16]
 	count.pushes.Add(1)
 	count.entries.Add(int64(len(c.Near)))
@@ -164,8 +165,8 @@ func (s *sink) Push(conn presence.ConnID, c *presence.Change) {
 	count.far.Store(int64(far))
 }
 
-func (s *sink) Notify(presence.ConnID, presence.Notice)   {}
-func (s *sink) Close(presence.ConnID, presence.CloseCode) {}
+func (s *sink) Notify(model.ConnID, model.Notice)   {}
+func (s *sink) Close(model.ConnID, model.CloseCode) {}
 
 func (s *sink) sum() (pushes, entries int64) {
 	for i := range s.counts {

@@ -20,6 +20,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -28,7 +29,7 @@ import (
 type crowd struct {
 	b       *testing.B
 	host    *host.Host
-	rules   *presence.Strangers
+	rules   *model.Strangers
 	middle  geo.Point
 	people  int
 	step    int
@@ -39,7 +40,7 @@ type crowd struct {
 }
 
 func newCrowd(b *testing.B, people int) *crowd {
-	rules, err := presence.NewStrangers(2000, 5*time.Minute, 24*time.Hour, 3, 100, make([]byte, presence.StrangerKeySize))
+	rules, err := model.NewStrangers(2000, 5*time.Minute, 24*time.Hour, 3, 100, make([]byte, model.StrangerKeySize))
 	require.NoError(b, err)
 	c := &crowd{b: b, rules: rules, people: people}
 	c.clock.Store(time.Date(2026, 12, 18, 12, 1, 0, 0, time.UTC).UnixNano())
@@ -51,7 +52,7 @@ func newCrowd(b *testing.B, people int) *crowd {
 	cfg.Now = c.now
 	c.host, err = host.Open(cfg, host.Ports{Clients: c, Loader: c}, []host.Spec{
 		{Kind: actors.UserKind, Placement: host.Sharded, New: func(id uint64, now time.Time) actors.Core {
-			return user.New(&users, presence.UserID(id), presence.Session(now.UnixMicro()))
+			return user.New(&users, presence.UserID(id), model.Session(now.UnixMicro()))
 		}},
 		{Kind: actors.CellKind, New: func(id uint64, now time.Time) actors.Core { return cell.New(rules, geo.Cell(id), now) }},
 		{Kind: actors.MirrorKind, New: func(uint64, time.Time) actors.Core { return cell.NewMirror(rules) }},
@@ -59,7 +60,7 @@ func newCrowd(b *testing.B, people int) *crowd {
 	require.NoError(b, err)
 	b.Cleanup(func() { _ = c.host.Close(context.Background()) })
 	for i := range people {
-		c.host.Start(actors.User(presence.UserID(i+1)), &actors.Attach{Conn: presence.ConnID(i + 1), Device: "phone"})
+		c.host.Start(actors.User(presence.UserID(i+1)), &actors.Attach{Conn: model.ConnID(i + 1), Device: "phone"})
 	}
 	c.move()
 	c.pass(time.Second)
@@ -85,7 +86,7 @@ func (c *crowd) move() {
 	for i := range c.people {
 		id := presence.UserID(i + 1)
 		at := geo.Offset(c.middle, float64(i*7919%1800), float64(i*104729%360)+float64(c.step)*1.5)
-		c.host.Send(actors.User(id), report(id, presence.ConnID(i+1), "phone", newFix(at, uint64(c.step), now), now))
+		c.host.Send(actors.User(id), report(id, model.ConnID(i+1), "phone", newFix(at, uint64(c.step), now), now))
 	}
 	require.NoError(c.b, c.host.Quiesce(context.Background()))
 }
@@ -94,7 +95,7 @@ func (c *crowd) move() {
 func (c *crowd) meet() {
 	until := presence.Millis(c.now().Add(12 * time.Hour).UnixMilli())
 	for i := range c.people {
-		c.host.Send(actors.User(presence.UserID(i+1)), &actors.SeeStrangers{Meeting: presence.Meeting{Until: until, Name: "Kim"}})
+		c.host.Send(actors.User(presence.UserID(i+1)), &actors.SeeStrangers{Meeting: model.Meeting{Until: until, Name: "Kim"}})
 	}
 	require.NoError(c.b, c.host.Quiesce(context.Background()))
 }
@@ -117,12 +118,12 @@ func (c *crowd) tick() time.Duration {
 }
 
 // Welcome and what follows implement host.Clients and host.Loader.
-func (c *crowd) Welcome(presence.ConnID, *presence.Welcome) {}
-func (c *crowd) Push(presence.ConnID, *presence.Change)     {}
-func (c *crowd) Close(presence.ConnID, presence.CloseCode)  {}
+func (c *crowd) Welcome(model.ConnID, *model.Welcome) {}
+func (c *crowd) Push(model.ConnID, *model.Change)     {}
+func (c *crowd) Close(model.ConnID, model.CloseCode)  {}
 
-func (c *crowd) Notify(_ presence.ConnID, n presence.Notice) {
-	if n.Kind == presence.Looked && len(n.Lookout.Near) > 0 {
+func (c *crowd) Notify(_ model.ConnID, n model.Notice) {
+	if n.Kind == model.Looked && len(n.Lookout.Near) > 0 {
 		c.mu.Lock()
 		c.views = append(c.views, time.Since(c.counted))
 		c.mu.Unlock()
@@ -134,7 +135,7 @@ func (c *crowd) LoadFriends(_ context.Context, id presence.UserID) *actors.Frien
 }
 
 func (c *crowd) LoadFriend(_ context.Context, _, friend presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{Friendship: presence.Friendship{Friend: friend}}
+	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend}}
 }
 
 func (c *crowd) Remember(context.Context, presence.UserID, *actors.Remembering) *actors.Remembered {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -118,14 +119,14 @@ func publicID(id presence.UserID) presence.PublicID {
 	return presence.PublicID(fmt.Sprintf("user%06d", uint64(id)))
 }
 
-func device() presence.DeviceID { return presence.DeviceID(strings.Clone("phone")) }
+func device() model.DeviceID { return model.DeviceID(strings.Clone("phone")) }
 
 // LoadFriends implements host.Loader.
 func (t *town) LoadFriends(_ context.Context, id presence.UserID) *actors.FriendsLoaded {
 	mine := t.friends[id-1]
-	all := make([]presence.Friendship, len(mine))
+	all := make([]model.Friendship, len(mine))
 	for i, f := range mine {
-		all[i] = presence.Friendship{Friend: f, Public: publicID(f), Rev: 1}
+		all[i] = model.Friendship{Friend: f, Public: publicID(f), Rev: 1}
 	}
 	return &actors.FriendsLoaded{Self: publicID(id), Friends: all, AsOf: 1}
 }
@@ -133,22 +134,22 @@ func (t *town) LoadFriends(_ context.Context, id presence.UserID) *actors.Friend
 // LoadFriend implements host.Loader.
 func (t *town) LoadFriend(_ context.Context, id, friend presence.UserID) *actors.FriendLoaded {
 	_, friends := slices.BinarySearch(t.friends[id-1], friend)
-	return &actors.FriendLoaded{Friendship: presence.Friendship{Friend: friend, Public: publicID(friend), Rev: 1}, Friends: friends}
+	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend, Public: publicID(friend), Rev: 1}, Friends: friends}
 }
 
 // newFix is a fix as a phone sends it.
-func newFix(at geo.Point, seq uint64, now time.Time) presence.Fix {
+func newFix(at geo.Point, seq uint64, now time.Time) model.Fix {
 	ts := presence.Millis(now.UnixMilli())
-	return presence.Fix{
+	return model.Fix{
 		At: at, Seq: seq, TS: ts, Sent: ts,
 		Accuracy: 8, Altitude: presence.Unset(), Speed: 1.4, Heading: 90, Battery: 0.8,
 	}
 }
 
 // report is a fix as the gateway hands it to a user's actor.
-func report(user presence.UserID, conn presence.ConnID, dev presence.DeviceID, fix presence.Fix, now time.Time) *actors.Report {
-	return &actors.Report{Batch: &presence.Batch{
-		User: user, Device: dev, Conn: conn, Fixes: []presence.Fix{fix}, Received: presence.Micros(now.UnixMicro()),
+func report(user presence.UserID, conn model.ConnID, dev model.DeviceID, fix model.Fix, now time.Time) *actors.Report {
+	return &actors.Report{Batch: &model.Batch{
+		User: user, Device: dev, Conn: conn, Fixes: []model.Fix{fix}, Received: presence.Micros(now.UnixMicro()),
 	}}
 }
 

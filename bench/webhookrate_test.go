@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/webhook"
 	"github.com/kith-nearby/kith/internal/wire"
@@ -100,7 +101,7 @@ func BenchmarkWebhookRate(b *testing.B) {
 	for i := range events {
 		await(i - backlog)
 		user, round := i/friends%users, i/friends/users
-		nodes[user%len(nodes)].Publish(&presence.Transition{
+		nodes[user%len(nodes)].Publish(&model.Transition{
 			User: presence.UserID(1 + user), Friend: presence.UserID(1 + (user+1+i%friends*97)%users),
 			Near: round%2 == 0, Distance: 593.7, At: presence.Millis(time.Now().UnixMilli()), Session: 1,
 		})

@@ -19,7 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 func FuzzFrameReader(f *testing.F) {
@@ -75,7 +75,7 @@ func inMemory(t *testing.T, r Receiver) (b *Streams, other *stream) {
 	require.NoError(t, err)
 	metrics, err := newLinkMetrics(nil)
 	require.NoError(t, err)
-	b = &Streams{cfg: cfg, receiver: r, metrics: metrics, port: &port{ctx: t.Context()}, peers: map[presence.Node]*peer{}}
+	b = &Streams{cfg: cfg, receiver: r, metrics: metrics, port: &port{ctx: t.Context()}, peers: map[mesh.Node]*peer{}}
 	b.watchdog = watchdog{sleep: time.Sleep, work: &b.work, watched: map[*reader]time.Time{}}
 	a := alive("a", 1, 2)
 	a.Link = "in memory"
@@ -181,9 +181,9 @@ type workerTurn struct {
 	batch string
 }
 
-func (w *worker) Receive(from presence.Node, batch []byte) { w.ReceiveInline(from, batch).Schedule() }
+func (w *worker) Receive(from mesh.Node, batch []byte) { w.ReceiveInline(from, batch).Schedule() }
 
-func (w *worker) ReceiveInline(from presence.Node, batch []byte) Turn {
+func (w *worker) ReceiveInline(from mesh.Node, batch []byte) Turn {
 	w.ear.Receive(from, batch)
 	return workerTurn{w, string(batch)}
 }
@@ -267,7 +267,7 @@ type watchfulEar struct {
 	givenUp chan time.Time
 }
 
-func (m *watchfulEar) Unreachable(presence.Node) { m.givenUp <- time.Now() }
+func (m *watchfulEar) Unreachable(mesh.Node) { m.givenUp <- time.Now() }
 
 func TestL12_a_silent_member_is_given_up_after_40_seconds(t *testing.T) {
 	for name, fault := range map[string]func(b *Streams, other *stream){

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestKindRing_SkipsNodesWithoutTheKind(t *testing.T) {
@@ -18,7 +18,7 @@ func TestKindRing_SkipsNodesWithoutTheKind(t *testing.T) {
 	} {
 		m, _, err := decodeMeta(gossip)
 		require.NoError(t, err)
-		m.Node, m.State = presence.Node(i+1), registry.Alive
+		m.Node, m.State = mesh.Node(i+1), registry.Alive
 		view.Others = append(view.Others, m)
 	}
 	owners := func() map[string]bool {

@@ -3,25 +3,25 @@ package cluster
 import (
 	"errors"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // Receiver is what Streams tells its node.
 type Receiver interface {
 	// Receive takes a batch, which is valid until it returns. Batches of one node come
 	// one after the other, and while Receive waits, that node waits too.
-	Receive(from presence.Node, batch []byte)
+	Receive(from mesh.Node, batch []byte)
 	// Resync says that something may be lost, in one direction or the other, between
 	// this node and that one. The other node is told the same. It may come at any time,
 	// and does not wait.
-	Resync(with presence.Node)
+	Resync(with mesh.Node)
 }
 
 // meetingReceiver is a Receiver that tells a first meeting from a loss (L13).
 type meetingReceiver interface {
 	// FirstStream replaces Resync for the first stream since a node became a member, if nothing
 	// for it was dropped in that time. The batches that have waited for the stream are still sent.
-	FirstStream(with presence.Node)
+	FirstStream(with mesh.Node)
 }
 
 // inlineReceiver is a Receiver that lets the link's reader do the work that a batch causes, which
@@ -29,11 +29,11 @@ type meetingReceiver interface {
 type inlineReceiver interface {
 	Receiver
 	// ReceiveInline is Receive, but may leave work to the caller. nil = none.
-	ReceiveInline(from presence.Node, batch []byte) Turn
+	ReceiveInline(from mesh.Node, batch []byte) Turn
 }
 
 // Turn is the work that a batch has left. A Receiver may return one from an optional method
-// ReceiveInline(from presence.Node, batch []byte) Turn. The link calls either Run or Schedule, once.
+// ReceiveInline(from mesh.Node, batch []byte) Turn. The link calls either Run or Schedule, once.
 type Turn interface {
 	// MayBlock reports whether Run can take long. If it then does, another goroutine goes on
 	// reading, and Kill does not wait for it.

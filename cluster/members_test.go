@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // gossiper is one process of a test cluster, with half the real times. With less,
@@ -43,7 +43,7 @@ func (g *gossiper) row() registry.Row {
 }
 
 // sees reports whether g's view has that instance in that state.
-func (g *gossiper) sees(i presence.Instance, as registry.Witness) func() bool {
+func (g *gossiper) sees(i model.Instance, as registry.Witness) func() bool {
 	return func() bool { m := g.View().Of(i); return m != nil && m.State == as }
 }
 
@@ -83,7 +83,7 @@ func TestM4_crash_goodbye_and_return(t *testing.T) {
 	require.NotEqual(t, a.View().Of(b.life.Instance).Node, a.View().Of(back.life.Instance).Node)
 
 	back.Stand(member("n2", 9).Life, back.at, false)
-	soon(t, "it was fenced, and lives on as another", a.sees(presence.Instance{Name: "n2", Epoch: 9}, registry.Alive))
+	soon(t, "it was fenced, and lives on as another", a.sees(model.Instance{Name: "n2", Epoch: 9}, registry.Alive))
 	require.False(t, a.View().Of(back.life.Instance).Here())
 }
 
@@ -139,7 +139,7 @@ func TestM9_who_has_met_the_others_knows_them(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer silent.Close()
-	gone := registry.Row{Instance: presence.Instance{Name: "n0", Epoch: 1}, Addresses: registry.Addresses{Gossip: silent.Addr().String()}}
+	gone := registry.Row{Instance: model.Instance{Name: "n0", Epoch: 1}, Addresses: registry.Addresses{Gossip: silent.Addr().String()}}
 
 	c := testConfig(secret)
 	c.Stage, c.Node = "s", "n2"

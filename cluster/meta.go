@@ -5,8 +5,8 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // meta is what a process says of itself in gossip, as JSON of at most 512 bytes.
@@ -65,7 +65,7 @@ func decodeMeta(b []byte) (Member, bool, error) {
 	if m.Instance == "" {
 		return Member{}, false, errNoLife
 	}
-	i, err := presence.ParseInstance(m.Instance)
+	i, err := model.ParseInstance(m.Instance)
 	if err != nil {
 		return Member{}, false, err
 	}

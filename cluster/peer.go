@@ -8,14 +8,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // peer is another node, for as long as it is a member.
 type peer struct {
 	s          *Streams
-	node       presence.Node
+	node       mesh.Node
 	self, life registry.Life // ours and its own
 	address    string        // of its link port
 	process    process

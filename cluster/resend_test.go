@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // relay is the network between a and b.
@@ -119,8 +119,8 @@ func TestL7_batches_arrive_once_across_many_breaks(t *testing.T) {
 	a, b, r := meetThroughRelay(t, &ea, &eb)
 	const batches = 400 // several times the window
 	var senders sync.WaitGroup
-	want := map[presence.Node][]string{}
-	for to, from := range map[presence.Node]*Streams{1: a, 2: b} {
+	want := map[mesh.Node][]string{}
+	for to, from := range map[mesh.Node]*Streams{1: a, 2: b} {
 		for n := range batches {
 			want[to] = append(want[to], fmt.Sprintf("%d %020d", 3-to, n))
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // Ring assigns keys to nodes by rendezvous hashing. Nodes that see the same members
@@ -18,7 +18,7 @@ type Ring struct {
 
 type ringNode struct {
 	seed   uint64 // hash of the name, so that a restarted node gets its keys back
-	number presence.Node
+	number mesh.Node
 }
 
 // NewRing returns the ring of the living members of v. Draining members own nothing,
@@ -49,7 +49,7 @@ func newRing(v *View, eligible func(*Member) bool) *Ring {
 }
 
 // Owner returns the node of a key; 0 is this node.
-func (r *Ring) Owner(key uint64) (owner presence.Node) {
+func (r *Ring) Owner(key uint64) (owner mesh.Node) {
 	var pair [16]byte
 	var best uint64
 	binary.LittleEndian.PutUint64(pair[8:], key)

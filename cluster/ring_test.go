@@ -5,18 +5,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func ringMember(name string, epoch uint64) Member {
-	return Member{Life: registry.Life{Instance: presence.Instance{Name: name, Epoch: epoch}}, State: registry.Alive}
+	return Member{Life: registry.Life{Instance: model.Instance{Name: name, Epoch: epoch}}, State: registry.Alive}
 }
 
 // ringOwners returns the owners of 3000 keys, as the first member sees them.
-func ringOwners(members ...Member) (owners []presence.Instance) {
+func ringOwners(members ...Member) (owners []model.Instance) {
 	for i := range members {
-		members[i].Node = presence.Node(i)
+		members[i].Node = mesh.Node(i)
 	}
 	ring := NewRing(&View{Self: members[0], Others: members[1:]})
 	for key := range uint64(3000) {
@@ -32,7 +33,7 @@ func TestRing(t *testing.T) {
 	share := map[string]int{}
 	for key, owner := range three {
 		share[owner.Name]++
-		require.Contains(t, []presence.Instance{two[key], c.Instance}, owner, "keys move only to the new node")
+		require.Contains(t, []model.Instance{two[key], c.Instance}, owner, "keys move only to the new node")
 	}
 	for name, keys := range share {
 		require.InDelta(t, 1000, keys, 100, name)

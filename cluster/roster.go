@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // MaxOthers is how many other instances have a number at a time.
@@ -28,7 +28,7 @@ type entry struct {
 type roster struct {
 	self    Member
 	entries []entry       // at most MaxOthers, in order of Node
-	last    presence.Node // the number given last
+	last    mesh.Node     // the number given last
 	forget  time.Duration // a number stays with who has gone for so long
 }
 
@@ -45,7 +45,7 @@ func (r *roster) show(now time.Time, gossip string, m Member) bool {
 		if !ok {
 			return false
 		}
-		i, _ = slices.BinarySearchFunc(r.entries, node, func(e entry, n presence.Node) int { return cmp.Compare(e.Node, n) })
+		i, _ = slices.BinarySearchFunc(r.entries, node, func(e entry, n mesh.Node) int { return cmp.Compare(e.Node, n) })
 		r.entries = slices.Insert(r.entries, i, entry{Member: Member{Node: node}})
 		// Users address their friends by number, so the number stays with the process,
 		// and its former life takes the new one.
@@ -101,7 +101,7 @@ func (e *entry) end(now time.Time, how registry.Witness) {
 // free returns a number that is nobody's: the next after the last one given, so that
 // one comes back as late as can be. If there is none, that of who has gone longest is
 // taken.
-func (r *roster) free(now time.Time) (presence.Node, bool) {
+func (r *roster) free(now time.Time) (mesh.Node, bool) {
 	r.entries = slices.DeleteFunc(r.entries, func(e entry) bool { return !e.Here() && now.Sub(e.since) >= r.forget })
 	if len(r.entries) == MaxOthers {
 		oldest := -1

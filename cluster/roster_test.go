@@ -7,12 +7,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func member(name string, epoch uint64) Member {
-	life := registry.Life{Instance: presence.Instance{Name: name, Epoch: epoch}, Boot: registry.Boot(fmt.Sprint(name, epoch))}
+	life := registry.Life{Instance: model.Instance{Name: name, Epoch: epoch}, Boot: registry.Boot(fmt.Sprint(name, epoch))}
 	return Member{Life: life, Link: "127.0.0.1:1"}
 }
 
@@ -33,8 +34,8 @@ func TestM1_numbers_are_stable(t *testing.T) {
 	require.Equal(t, uint64(3), v.Find(3).Epoch, "a restart is another instance")
 	require.Equal(t, uint64(1), v.Find(1).Epoch)
 	require.Nil(t, v.Find(4))
-	require.Equal(t, presence.Node(2), v.Of(presence.Instance{Name: "n2", Epoch: 2}).Node)
-	require.Nil(t, v.Of(presence.Instance{Name: "n2", Epoch: 1}))
+	require.Equal(t, mesh.Node(2), v.Of(model.Instance{Name: "n2", Epoch: 2}).Node)
+	require.Nil(t, v.Of(model.Instance{Name: "n2", Epoch: 1}))
 }
 
 func TestM1_a_number_comes_back_late(t *testing.T) {
@@ -54,7 +55,7 @@ func TestM1_a_number_comes_back_late(t *testing.T) {
 		require.True(t, r.show(at, fmt.Sprint(n), member("n", uint64(n+1))))
 		r.lose(at, fmt.Sprint(n), registry.Dead)
 		require.LessOrEqual(t, len(r.entries), 2, "who has gone is forgotten")
-		require.Equal(t, presence.Node(n%MaxOthers+1), r.last, "0 is nobody's, and none comes back before all others")
+		require.Equal(t, mesh.Node(n%MaxOthers+1), r.last, "0 is nobody's, and none comes back before all others")
 	}
 }
 
@@ -97,7 +98,7 @@ func TestMeta(t *testing.T) {
 	require.NoError(t, err)
 	require.False(t, leaving)
 	require.Equal(t, Member{
-		Life: registry.Life{Instance: presence.Instance{Name: "n1", Epoch: 17}, Boot: own.Boot}, Link: own.Link, Public: own.Public, Draining: true,
+		Life: registry.Life{Instance: model.Instance{Name: "n1", Epoch: 17}, Boot: own.Boot}, Link: own.Link, Public: own.Public, Draining: true,
 	}, got)
 	require.Contains(t, string(own.encode(512)), `"v":6`, "release 0.11 takes a lower level for outdated")
 	own.Public = fmt.Sprintf("https://%0500d", 1)

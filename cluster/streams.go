@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/sys/rawio"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // window is how much a node sends before the other one has taken any of it, in bytes.
@@ -33,9 +33,9 @@ type Streams struct {
 	mu     sync.Mutex
 	ended  bool
 	self   registry.Life
-	peers  map[presence.Node]*peer     // at most MaxOthers
-	silent map[presence.Node]time.Time // since when, of the nodes without a stream; at most MaxOthers
-	known  presence.Nodes              // the members of the previous view
+	peers  map[mesh.Node]*peer     // at most MaxOthers
+	silent map[mesh.Node]time.Time // since when, of the nodes without a stream; at most MaxOthers
+	known  mesh.Nodes              // the members of the previous view
 }
 
 // OpenStreams listens. There is a stream to nobody before Follow.
@@ -55,7 +55,7 @@ func OpenStreams(cfg Config, r Receiver) (*Streams, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Streams{cfg: cfg, receiver: r, metrics: metrics, address: address, peers: map[presence.Node]*peer{}}
+	s := &Streams{cfg: cfg, receiver: r, metrics: metrics, address: address, peers: map[mesh.Node]*peer{}}
 	ctx, cut := context.WithCancel(context.Background())
 	s.keys, s.port, s.cut = keys, newPort(ctx, l, keys), cut
 	s.watchdog = watchdog{sleep: rawio.Sleep, work: &s.work, watched: map[*reader]time.Time{}}
@@ -81,7 +81,7 @@ func (s *Streams) Listener() net.Listener { return s.port.conns }
 
 // Dial opens an encrypted, mutually authenticated connection to the Listener of a member.
 // The connection is closed when that node ceases to be a member.
-func (s *Streams) Dial(ctx context.Context, to presence.Node) (net.Conn, error) {
+func (s *Streams) Dial(ctx context.Context, to mesh.Node) (net.Conn, error) {
 	p := s.peer(to)
 	if p == nil || p.process.ctx.Err() != nil {
 		return nil, ErrGone
@@ -107,13 +107,13 @@ func (s *Streams) Follow(v *View) {
 		return
 	}
 	known := s.known
-	s.known = presence.Nodes{}
+	s.known = mesh.Nodes{}
 	for i := range v.Others {
 		if m := &v.Others[i]; m.Here() {
 			s.known.Add(m.Node)
 		}
 	}
-	continuing := map[presence.Node]process{}
+	continuing := map[mesh.Node]process{}
 	for n, p := range s.peers {
 		switch m := v.Find(n); {
 		case m == nil || !m.Here() || m.Link != p.address || v.Self.Name == "":
@@ -153,14 +153,14 @@ func (s *Streams) over() bool {
 	return s.ended
 }
 
-func (s *Streams) peer(n presence.Node) *peer {
+func (s *Streams) peer(n mesh.Node) *peer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.peers[n]
 }
 
 // Up reports whether there is a stream to a node.
-func (s *Streams) Up(to presence.Node) bool {
+func (s *Streams) Up(to mesh.Node) bool {
 	p := s.peer(to)
 	if p == nil {
 		return false
@@ -172,7 +172,7 @@ func (s *Streams) Up(to presence.Node) bool {
 
 // Responsive reports whether there is a stream to a node, and no keepalive is overdue on it. A
 // stream whose packets are dropped stays Up for much longer.
-func (s *Streams) Responsive(to presence.Node) bool {
+func (s *Streams) Responsive(to mesh.Node) bool {
 	p := s.peer(to)
 	if p == nil {
 		return false
@@ -185,7 +185,7 @@ func (s *Streams) Responsive(to presence.Node) bool {
 // Send sends a batch, after all before. It waits while the other node takes nothing or is out of
 // reach, until it is no member or is given up. Then it fails, and the batch is lost. Its memory may
 // be used again at once.
-func (s *Streams) Send(to presence.Node, batch []byte) error {
+func (s *Streams) Send(to mesh.Node, batch []byte) error {
 	if len(batch) > MaxBatch {
 		return ErrSize
 	}
@@ -198,21 +198,21 @@ func (s *Streams) Send(to presence.Node, batch []byte) error {
 
 // Enqueue is like Send, but never waits, and takes the batch only if the stream is idle. If it
 // does, the caller must call Flush.
-func (s *Streams) Enqueue(to presence.Node, batch []byte) bool {
+func (s *Streams) Enqueue(to mesh.Node, batch []byte) bool {
 	p := s.peer(to)
 	return p != nil && len(batch) <= MaxBatch && p.enqueue(batch)
 }
 
 // Flush writes the batch of Enqueue on the caller's goroutine, as far as the kernel takes it at
 // once. It never waits.
-func (s *Streams) Flush(to presence.Node) {
+func (s *Streams) Flush(to mesh.Node) {
 	if p := s.peer(to); p != nil {
 		p.flush()
 	}
 }
 
 // Lost says that something meant for that node was dropped before it came here. Both nodes are told to resync.
-func (s *Streams) Lost(to presence.Node) {
+func (s *Streams) Lost(to mesh.Node) {
 	if p := s.peer(to); p != nil {
 		p.mu.Lock()
 		p.count.Out()
@@ -221,12 +221,12 @@ func (s *Streams) Lost(to presence.Node) {
 	}
 }
 
-func (s *Streams) resync(with presence.Node) {
+func (s *Streams) resync(with mesh.Node) {
 	s.metrics.resyncs.Inc()
 	s.receiver.Resync(with)
 }
 
-func (s *Streams) meet(with presence.Node) {
+func (s *Streams) meet(with mesh.Node) {
 	r, ok := s.receiver.(meetingReceiver)
 	if !ok {
 		s.resync(with)

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // ear notes what a link tells.
@@ -22,7 +22,7 @@ type ear struct {
 	gate    <-chan struct{} // nil = Receive does not wait
 }
 
-func (e *ear) Receive(from presence.Node, batch []byte) {
+func (e *ear) Receive(from mesh.Node, batch []byte) {
 	if e.gate != nil {
 		<-e.gate
 	}
@@ -31,7 +31,7 @@ func (e *ear) Receive(from presence.Node, batch []byte) {
 	e.got = append(e.got, fmt.Sprint(from, " ", string(batch[:min(len(batch), 20)])))
 }
 
-func (e *ear) Resync(presence.Node) {
+func (e *ear) Resync(mesh.Node) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.resyncs++
@@ -89,7 +89,7 @@ type meetingEar struct {
 	firsts atomic.Int32
 }
 
-func (e *meetingEar) FirstStream(presence.Node) { e.firsts.Add(1) }
+func (e *meetingEar) FirstStream(mesh.Node) { e.firsts.Add(1) }
 
 func TestL13_only_a_stream_to_a_new_member_is_a_first_one(t *testing.T) {
 	var ea, eb meetingEar
@@ -196,7 +196,7 @@ func TestL5_a_new_life_begins_new_streams(t *testing.T) {
 	require.ErrorIs(t, b.Send(2, nil), ErrGone)
 }
 
-func alive(name string, epoch uint64, node presence.Node) Member {
+func alive(name string, epoch uint64, node mesh.Node) Member {
 	m := member(name, epoch)
 	m.State, m.Node = registry.Alive, node
 	return m
@@ -210,7 +210,7 @@ func TestL6_close_delivers_and_kill_cuts(t *testing.T) {
 		var ea, eb ear
 		a, b := open(t, secret, &ea), open(t, secret, &eb)
 		meet(a, b, 1)
-		from, to, at := a, &eb, presence.Node(1)
+		from, to, at := a, &eb, mesh.Node(1)
 		if !dialler {
 			from, to, at = b, &ea, 2
 		}

@@ -3,21 +3,21 @@ package cluster
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // unreachableReceiver is a Receiver that wants to know when a member is given up (L12).
 type unreachableReceiver interface {
 	// Unreachable says that nothing has come from a member for a long time. Resync follows when
 	// there is a stream again. It must neither wait nor call the link.
-	Unreachable(presence.Node)
+	Unreachable(mesh.Node)
 }
 
 // noteSilence records since when a node has been silent, unless an earlier peer has, and returns
 // when to give it up. Gossip may drop a node and show it again while the link stays down. s.mu is held.
-func (s *Streams) noteSilence(n presence.Node, since time.Time) (giveUpAt time.Time) {
+func (s *Streams) noteSilence(n mesh.Node, since time.Time) (giveUpAt time.Time) {
 	if s.silent == nil {
-		s.silent = map[presence.Node]time.Time{}
+		s.silent = map[mesh.Node]time.Time{}
 	}
 	if _, known := s.silent[n]; !known {
 		s.silent[n] = since

@@ -5,15 +5,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Member is an instance that gossip has shown.
 type Member struct {
 	registry.Life
-	Node     presence.Node // its number here; 0 = this process
-	Former   uint64        // the epoch of the same process before it registered again; 0 = none
+	Node     mesh.Node // its number here; 0 = this process
+	Former   uint64    // the epoch of the same process before it registered again; 0 = none
 	State    registry.Witness
 	Draining bool   // it takes no new rooms
 	Starting bool   // it cannot serve users' calls yet; not set for this process
@@ -36,11 +37,11 @@ type View struct {
 }
 
 // Find returns the member with that number, or nil if the number is nobody's.
-func (v *View) Find(n presence.Node) *Member {
+func (v *View) Find(n mesh.Node) *Member {
 	if n == 0 {
 		return &v.Self
 	}
-	i, ok := slices.BinarySearchFunc(v.Others, n, func(m Member, n presence.Node) int { return cmp.Compare(m.Node, n) })
+	i, ok := slices.BinarySearchFunc(v.Others, n, func(m Member, n mesh.Node) int { return cmp.Compare(m.Node, n) })
 	if !ok {
 		return nil
 	}
@@ -49,7 +50,7 @@ func (v *View) Find(n presence.Node) *Member {
 
 // Of returns the member that is this instance, or nil. One who is here comes before
 // one who has gone.
-func (v *View) Of(i presence.Instance) (found *Member) {
+func (v *View) Of(i model.Instance) (found *Member) {
 	if v.Self.Instance == i {
 		return &v.Self
 	}
@@ -63,7 +64,7 @@ func (v *View) Of(i presence.Instance) (found *Member) {
 
 // Process is like Of, but follows a process that has registered again to its new instance.
 // The users of a process stay with it when Redis loses its registration.
-func (v *View) Process(i presence.Instance) *Member {
+func (v *View) Process(i model.Instance) *Member {
 	succeeds := func(m Member) bool { return m.Former != 0 && m.Former == i.Epoch && m.Name == i.Name }
 	if succeeds(v.Self) {
 		return &v.Self

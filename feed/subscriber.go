@@ -23,6 +23,7 @@ import (
 	"github.com/kith-nearby/kith/internal/feed/discovery"
 	"github.com/kith-nearby/kith/internal/feed/latest"
 	"github.com/kith-nearby/kith/internal/feed/ring"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
@@ -101,7 +102,7 @@ func Open(ctx context.Context, opt Options) (*Subscriber, error) {
 	}
 	s := &Subscriber{
 		log: cmp.Or(opt.Log, slog.New(slog.DiscardHandler)), names: redisbridge.NewFeedChannels(stage),
-		cells: presence.StrangerCells(radius), unread: latest.New[source, received](maxUnread),
+		cells: model.StrangerCells(radius), unread: latest.New[source, received](maxUnread),
 		channels: map[string]*channel{}, links: map[string]*link{},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())

@@ -18,9 +18,9 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/feed/ring"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
-	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 )
 
@@ -190,7 +190,7 @@ func TestDocumentedCells(t *testing.T) {
 	geohash := func(lat float64) string {
 		p, err := geo.FromDegrees(lat, 9)
 		require.NoError(t, err)
-		return presence.StrangerCells(2000).At(p).String()
+		return model.StrangerCells(2000).At(p).String()
 	}
 	for _, row := range documented(t, `\| ([\d.]+)° \| (\d) \|`) {
 		limit, _ := strconv.ParseFloat(row[1], 64)

@@ -7,6 +7,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/app"
 	"github.com/kith-nearby/kith/internal/node/durablestore"
 	"github.com/kith-nearby/kith/internal/work/task"
@@ -118,7 +119,7 @@ func (n *Node) checkApp(context.Context) (_ closer, err error) {
 		kinds = append(kinds, app.Kind{Spec: k.Spec, Scope: app.Scope(k.Scope)})
 	}
 	if n.opt.OnPosition != nil {
-		n.hook = app.NewHook(func(ctx context.Context, p *presence.FeedPosition) {
+		n.hook = app.NewHook(func(ctx context.Context, p *model.FeedPosition) {
 			n.opt.OnPosition(ctx, n, Position{User: presence.PublicID(p.Name), At: p.At, TS: p.TS, Precision: p.Precision})
 		}, n.metrics, n.log)
 	}

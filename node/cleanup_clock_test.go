@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -25,8 +26,8 @@ func TestCleanupFollowsTheClockOfTheNode(t *testing.T) {
 		optIn := func(lasts presence.Millis, pool *string) string {
 			at := presence.Millis(now().UnixMilli())
 			m, err := common.store.OptIn(t.Context(), u.ID, store.OptIn{
-				MeetingChange: presence.MeetingChange{Until: min(lasts, 1) * (at + lasts), Pool: pool},
-				Now:           at, Tick: at, Check: func(presence.Meeting) error { return nil },
+				MeetingChange: model.MeetingChange{Until: min(lasts, 1) * (at + lasts), Pool: pool},
+				Now:           at, Tick: at, Check: func(model.Meeting) error { return nil },
 			})
 			require.NoError(t, err)
 			return m.Pool

@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/internal/changelog"
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/audit"
 	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/node/doctor"
@@ -105,7 +106,7 @@ func (c *Common) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, 
 }
 
 // SetCards gives people names and colours, and creates those who do not exist, unless they were erased.
-func (c *Common) SetCards(ctx context.Context, people []presence.Person) error {
+func (c *Common) SetCards(ctx context.Context, people []model.Person) error {
 	for i := range people {
 		p := &people[i]
 		u, _, err := c.store.Ensure(ending.SkipErased(ctx), p.User, presence.Millis(c.now().UnixMilli()))
@@ -113,7 +114,7 @@ func (c *Common) SetCards(ctx context.Context, people []presence.Person) error {
 			continue
 		}
 		if err == nil {
-			_, err = c.store.SetCard(ctx, u.ID, presence.CardChange{Name: &p.Card.Name, Color: &p.Card.Color})
+			_, err = c.store.SetCard(ctx, u.ID, model.CardChange{Name: &p.Card.Name, Color: &p.Card.Color})
 		}
 		if err != nil {
 			return err

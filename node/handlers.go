@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/changes"
 	"github.com/kith-nearby/kith/internal/node/greetings"
 	"github.com/kith-nearby/kith/internal/node/invites"
@@ -61,7 +62,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 
 // record puts a batch into history, but that of a guest: it is acknowledged, and nothing
 // of it is kept.
-func (n *Node) record(b *presence.Batch) {
+func (n *Node) record(b *model.Batch) {
 	if b.User.Guest() {
 		n.hub.Durable(b)
 		return

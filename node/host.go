@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/alerts"
 	"github.com/kith-nearby/kith/internal/node/app"
 	"github.com/kith-nearby/kith/internal/node/holds"
@@ -42,7 +43,7 @@ func (n *Node) newHostSetup() *hostSetup {
 	rooms.Silence, rooms.PerS = n.roomSilence(), n.cfg.Gateway.FixesPerS
 	rooms.Absence = 2 * n.cfg.Presence.OfflineGrace // all clients of a dead node reconnect at once
 	services, counsel := new(host.Services), loader.Counsel{Store: n.store, Now: n.now, Flush: n.lastKnown.Rooms.Flush, Sync: n.common.changes.Sync}
-	host.HandleCast(services, func(l *presence.Lead) { n.leads.Add(l) })
+	host.HandleCast(services, func(l *model.Lead) { n.leads.Add(l) })
 	host.HandleCall(services, counsel.ResumeStays)
 	return &hostSetup{
 		users: users, rooms: rooms,

@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/audit"
 	"github.com/kith-nearby/kith/internal/node/changes"
 	"github.com/kith-nearby/kith/internal/node/database"
@@ -93,7 +94,7 @@ func (m *clusterMode) wireHost(s *hostSetup) {
 		if m.homes.Departed(id) {
 			return user.Departed{User: id}
 		}
-		return user.New(c, id, presence.Session(now.UnixMicro())) // actors.Claimed replaces its session number
+		return user.New(c, id, model.Session(now.UnixMicro())) // actors.Claimed replaces its session number
 	}
 }
 

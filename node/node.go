@@ -25,6 +25,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/actoradmin"
 	"github.com/kith-nearby/kith/internal/node/alerts"
 	"github.com/kith-nearby/kith/internal/node/app"
@@ -48,7 +49,6 @@ import (
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Options is what a Node needs besides its configuration. Log is needed.
@@ -101,7 +101,7 @@ type Node struct {
 	now     func() time.Time
 	opt     Options
 	mode    mode
-	self    atomic.Pointer[presence.Instance]
+	self    atomic.Pointer[model.Instance]
 	metrics *prometheus.Registry
 
 	store     database.DB
@@ -126,7 +126,7 @@ type Node struct {
 	router    ports.Router // nil = there are no other nodes
 	rooms     *account.Rooms
 	listings  *listings.Service
-	strangers *presence.Strangers  // nil = this node does not serve them
+	strangers *model.Strangers     // nil = this node does not serve them
 	feed      *publisher.Publisher // nil = the feed is off
 	app       *app.App
 	durable   *durablestore.Service
@@ -252,13 +252,13 @@ func newNode(cfg config.Config, opt Options) *Node {
 	n.mode, n.fence = newMode(n), fence.New(cmp.Or(cfg.Node.MaxPause, config.Default().Node.MaxPause), opt.probe.PauseNow)
 	// A restart is a new instance with a later epoch. Redis gives the epoch when the
 	// node registers (mode_redis.go). Until then, and without Redis, the clock gives it.
-	n.self.Store(&presence.Instance{Name: cfg.Node.Name, Epoch: uint64(opt.Now().UnixMilli())})
+	n.self.Store(&model.Instance{Name: cfg.Node.Name, Epoch: uint64(opt.Now().UnixMilli())})
 	return n
 }
 
 // Instance names this run of the node. It changes only when the node was declared
 // dead and registers again.
-func (n *Node) Instance() presence.Instance { return *n.self.Load() }
+func (n *Node) Instance() model.Instance { return *n.self.Load() }
 
 // PublicURL is the URL for clients, without a slash at the end.
 func (n *Node) PublicURL() string {
@@ -292,7 +292,7 @@ func (n *Node) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, er
 }
 
 // SetCards gives people names and colours, see Common.
-func (n *Node) SetCards(ctx context.Context, people []presence.Person) error {
+func (n *Node) SetCards(ctx context.Context, people []model.Person) error {
 	return n.common.SetCards(ctx, people)
 }
 

@@ -1,19 +1,9 @@
-// Package presence is Kith's vocabulary: the words that every other package
-// shares, as types. docs/glossary.md says the same for people.
+// Package presence has the types in which an application meets the location server: the ids of
+// users and rooms, and positions.
 //
-//	Fix       one position report of one device (lat, lng, time, accuracy…)
-//	Still     a report that says "I have not moved"
-//	User      a person: a PublicID that clients see, a UserID that the store gives
-//	Friend    mutual: both are each other's friend or neither is
-//	Session   one continuous presence of a user; a number that only rises
-//	Version   orders everything said about a user: session, then count within it
-//	Node      a running process; Instance: its name and epoch ("n1#17")
-//	Near      a friend who is in a viewer's view; Gone: one who has left it
-//	Live      near, last report was a fix; Idle: last report was a still
-//	Stale     no fix or still for stale_after; Offline: no session at all
-//	Share     how precisely a user lets one friend see them: exact, area, none
-//	Ghost     share none with everybody
-//	Quiet zone  how far a user may move before a friend must be told
+//	user, err := presence.ParsePublicID("alice")
+//	p := &presence.Position{User: user, At: at, Precision: presence.Exact}
+//	fmt.Println(p.AsArea()) // position(user=alice live area)
 //
-// A position is a secret. No type here prints one.
+// A room actor receives them in an actors.RoomEvent. A position is a secret, so no type here prints its coordinates.
 package presence

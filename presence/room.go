@@ -1,42 +1,5 @@
 package presence
 
-import (
-	"fmt"
-	"strings"
-	"sync/atomic"
-
-	"github.com/kith-nearby/kith/geo"
-)
-
-// Bounds of rooms.
-const (
-	MinCapacity     = 2
-	MaxCapacity     = 1000
-	DefaultCapacity = 100
-	MaxRooms        = 20 // that one user owns, and that one user is in
-	MaxSpots        = 20 // of one room
-	MaxInvites      = 100
-	RoomLasts       = Millis(24 * 3600 * 1000) // unless its owner says otherwise
-	LongestRoom     = Millis(30 * 24 * 3600 * 1000)
-	RoomEndsSoon    = Millis(5 * 60 * 1000) // how long before the end its peers are told
-)
-
-// RoomKey is a room's inner id, given once by the store.
-type RoomKey uint64
-
-// FirstGuest is the least id of a guest: somebody without an account, who is in one
-// room only. All users have lower ids.
-const FirstGuest = MaxUserID + 1
-
-// Guest reports whether id is a guest's.
-func (id UserID) Guest() bool { return id >= FirstGuest }
-
-// GuestPrefix begins the public id of a guest, and of no user.
-const GuestPrefix = "guest~"
-
-// Guest reports whether p is a guest's.
-func (p PublicID) Guest() bool { return strings.HasPrefix(string(p), GuestPrefix) }
-
 // Role is what somebody may do in a room.
 type Role uint8
 
@@ -51,72 +14,6 @@ var roleNames = [...]string{GuestRole: "guest", MemberRole: "member", OwnerRole:
 
 func (r Role) String() string { return roleNames[r] }
 
-// Room is what a room is, as the store has it. It is never changed once it was sent.
-type Room struct {
-	Key      RoomKey
-	ID       RoomID
-	Name     string
-	Owner    UserID // 0 = nobody
-	Open     bool   // who knows the id may join
-	Capacity int
-	Created  Millis
-	Until    Millis
-	Spots    []Spot // in order of Key
-	Rev      uint64 // rises with every change of the room
-
-	// Set at creation only.
-	Keep bool   `cbor:",omitempty"` // the last messages and the members' last positions are stored
-	Kind string `cbor:",omitempty"` // of the application's actor that runs in the room; "" = none
-}
-
-// Spot is a point that belongs to a room, such as where to meet. Clients call it a pin.
-type Spot struct {
-	Key, Name string
-	At        geo.Point
-}
-
-// Stay is somebody's place in a room.
-type Stay struct {
-	Room   RoomKey
-	ID     RoomID
-	User   UserID
-	Public PublicID
-	Name   string // "" = none: the public id is shown
-	Role   Role   // but for the owner, who is named by the Room
-	Hidden bool   // no position of theirs is shown in the room
-	Visit  uint64 // rises each time that somebody comes, over all rooms
-	Tenure uint64 // of the room when this was read; news of an earlier one is outdated
-	Keep   bool   `cbor:",omitempty"` // see Room
-}
-
-// Kept reports whether the room stores the last position of this person.
-func (s *Stay) Kept() bool { return s.Keep && s.Role == MemberRole && !s.User.Guest() }
-
-// KeptPosition is what a room with Keep was allowed to show of a member.
-type KeptPosition struct {
-	Room        RoomKey
-	User        UserID
-	Rev         uint64 // the user's actor knew of all withdrawals up to this revision
-	Taken       Millis // when it was shown
-	Exact, Area *Position
-}
-
-// RoomMember is a member or guest of a room, with the stored position as far as it may be shown.
-type RoomMember struct {
-	Stay
-	Here        bool
-	Card        *Card // nil = not read
-	Exact, Area *Position
-	Curbs       map[UserID]Mode // the viewers who see less
-	Until       Millis          // when a share ends that this depends on; 0 = never
-}
-
-// Curb is a share that is less than `exact` between two people, or a block.
-type Curb struct {
-	From, To UserID // how From shares with To
-	Share    Share
-}
-
 // RoomPeer is one participant as another sees them.
 type RoomPeer struct {
 	User     PublicID
@@ -124,12 +21,6 @@ type RoomPeer struct {
 	Role     Role
 	Position *Position // nil = not shown, or not known
 	Card     *Card     `cbor:",omitempty"` // of an absent user, so that no connection has to read it; nil = not known
-}
-
-// RoomPosition is where a peer is now; Position nil = hidden.
-type RoomPosition struct {
-	User     PublicID
-	Position *Position
 }
 
 // RoomMessage is what somebody wrote in a room.
@@ -150,32 +41,6 @@ type RoomMessage struct {
 // Size is about how many bytes it takes.
 func (m *RoomMessage) Size() int { return len(m.User) + len(m.Name) + len(m.Text) + len(m.Data) + 64 }
 
-// RoomEvent says what a RoomNews is about.
-type RoomEvent uint8
-
-// The events, each with the fields of RoomNews that it uses besides Room.
-const (
-	RoomState     RoomEvent = iota // V, State
-	PeerCame                       // V, Peer: somebody new, or who has another role or name now
-	PeerLeft                       // V, User, Why; with WhyOffline, Peer is the entry among the absent
-	PeersMoved                     // Positions
-	RoomSaid                       // Message
-	RoomSignal                     // User, Data
-	SpotsChanged                   // V, Spots
-	RoomEnding                     // Until
-	RoomClosed                     // Why
-	RoomMoved                      // V: a new tenure has begun; RoomState follows
-	AbsentChanged                  // Peer: the new entry of somebody who is absent
-)
-
-var roomEvents = [...]string{
-	RoomState: "state", PeerCame: "peer", PeerLeft: "left", PeersMoved: "positions", RoomSaid: "message",
-	RoomSignal: "signal", SpotsChanged: "pins", RoomEnding: "ending", RoomClosed: "closed", RoomMoved: "moved",
-	AbsentChanged: "absent",
-}
-
-func (e RoomEvent) String() string { return roomEvents[e] }
-
 // Why somebody is in a room no more, or the room is.
 type Why uint8
 
@@ -192,61 +57,8 @@ var whyNames = [...]string{WhyLeft: "left", WhyOffline: "offline", WhyKicked: "k
 
 func (w Why) String() string { return whyNames[w] }
 
-// RoomNews is what a client is told of a room. One serves all who are told the same,
-// so it is immutable but for Encoded.
-type RoomNews struct {
-	Room      RoomID
-	Event     RoomEvent
-	Why       Why
-	V         uint64 // counts the changes of who is there and of the spots
-	User      PublicID
-	Until     Millis
-	Peer      *RoomPeer
-	Positions []RoomPosition
-	Spots     []Spot
-	Message   *RoomMessage
-	Data      []byte
-	State     *RoomView
-
-	// Encoded caches the wire form, which is the same for every receiver.
-	Encoded atomic.Pointer[[]byte]
-}
-
-// String says what it is about, without positions and words.
-func (n *RoomNews) String() string {
-	switch n.Event {
-	case RoomState:
-		return fmt.Sprintf("state v=%d n=%d peers=%d messages=%d", n.V, n.State.N, len(n.State.Peers), len(n.State.Messages))
-	case PeerCame:
-		return fmt.Sprintf("peer v=%d %s %s", n.V, n.Peer.User, n.Peer.Role)
-	case PeerLeft:
-		return fmt.Sprintf("left v=%d %s %s", n.V, n.User, n.Why)
-	case AbsentChanged:
-		return fmt.Sprintf("absent %s %s", n.Peer.User, n.Peer.Role)
-	case PeersMoved:
-		return fmt.Sprintf("positions %d", len(n.Positions))
-	case RoomSaid:
-		return fmt.Sprintf("message n=%d %s", n.Message.N, n.Message.User)
-	case SpotsChanged:
-		return fmt.Sprintf("pins v=%d %d", n.V, len(n.Spots))
-	case RoomClosed:
-		return fmt.Sprintf("closed %s", n.Why)
-	}
-	return n.Event.String()
-}
-
-// RoomView is all that a peer sees of a room.
-type RoomView struct {
-	Name     string
-	Role     Role // of the one who looks
-	Until    Millis
-	Capacity int
-	N        uint64     // of the last message
-	Peers    []RoomPeer // with oneself, in the order in which they came
-	Spots    []Spot
-	Messages []*RoomMessage // the last ones, oldest first
-	Absent   []RoomPeer     `cbor:",omitempty"` // belong to the room, but are offline
-	Hidden   bool           `cbor:",omitempty"` // the one who looks has turned their position off
-	Keep     bool           `cbor:",omitempty"`
-	Kind     string         `cbor:",omitempty"`
+// Card is how a user is shown to others.
+type Card struct {
+	Name  string // at most MaxName characters; "" = none: the public id is shown
+	Color string // "#rrggbb" in lower case; "" = none: the app chooses
 }

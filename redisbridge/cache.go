@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/rendezvous"
 	"github.com/kith-nearby/kith/internal/standin/network"
 	"github.com/kith-nearby/kith/presence"
@@ -21,8 +22,8 @@ type CacheOptions struct {
 	// PRIMARY|STANDBY, then perhaps #NAME. All nodes of a stage must have the same
 	// names; a shard without one is called by its primary's host:port/db.
 	Shards []string
-	Stage  string            // as in Options
-	Node   presence.Instance // this process; SetNode changes it
+	Stage  string         // as in Options
+	Node   model.Instance // this process; SetNode changes it
 	// TTL is how long an entry stands without a fix: presence.stale_after, or the
 	// entry's own Lasts if that is longer. Redis
 	// counts whole seconds; a part of one counts as one.
@@ -100,7 +101,7 @@ type CacheEvents interface {
 	Lost(user presence.UserID)
 	// Superseded says that another has the user in a later session. That session's
 	// entry stands again.
-	Superseded(user presence.UserID, by presence.Instance, session presence.Session)
+	Superseded(user presence.UserID, by model.Instance, session model.Session)
 	// Discontinuity says that entries of a shard may have been lost, unnoticed; all
 	// should be written again.
 	Discontinuity(shard string, why DiscontinuityKind)
@@ -131,7 +132,7 @@ type cache struct {
 	options CacheOptions
 	keys    keys
 	events  CacheEvents
-	node    atomic.Pointer[presence.Instance]
+	node    atomic.Pointer[model.Instance]
 	places  rendezvous.Table
 	shards  []*cacheShard
 	ttl     string // seconds
@@ -188,15 +189,15 @@ func OpenCache(o CacheOptions, events CacheEvents) (*Cache, error) {
 	return &Cache{c}, nil
 }
 
-func (c *cache) SetNode(i presence.Instance) { c.node.Store(&i) }
+func (c *cache) SetNode(i model.Instance) { c.node.Store(&i) }
 
-func (c *cache) Node() presence.Instance { return *c.node.Load() }
+func (c *cache) Node() model.Instance { return *c.node.Load() }
 
-func (c *cache) Put(user presence.UserID, e *presence.Entry) {
+func (c *cache) Put(user presence.UserID, e *model.Entry) {
 	c.lane(e.User).add(cacheWrite{user: user, entry: e})
 }
 
-func (c *cache) Drop(user presence.UserID, e *presence.Entry) {
+func (c *cache) Drop(user presence.UserID, e *model.Entry) {
 	c.lane(e.User).add(cacheWrite{user: user, entry: e, drop: true})
 }
 
@@ -209,7 +210,7 @@ func (c *cache) Flush() {
 }
 
 // stands is how many seconds e stands.
-func (c *cache) stands(e *presence.Entry) string {
+func (c *cache) stands(e *model.Entry) string {
 	lasts := time.Duration(e.Lasts) * time.Millisecond
 	if lasts <= c.options.TTL {
 		return c.ttl

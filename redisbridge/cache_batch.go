@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -201,7 +202,7 @@ func (b *cacheBatch) replaced(i int, w *cacheWrite, again bool) {
 		}
 		return
 	}
-	var e presence.Entry
+	var e model.Entry
 	text := string(old)
 	switch {
 	case !decodeEntry(text, &e), e.Session > w.entry.Session && !e.Session.Believable(b.shard.cache.options.Now()):

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -108,7 +109,7 @@ func TestCache_sign_off_before_the_repair(t *testing.T) {
 	url := mini(t).url()
 	early := openCache(t, url)
 	late := openCache(t, url, func(o *CacheOptions) {
-		o.Stage, o.Node = early.options.Stage, presence.Instance{Name: "n2", Epoch: 17}
+		o.Stage, o.Node = early.options.Stage, model.Instance{Name: "n2", Epoch: 17}
 	})
 	e := entryAt(3, 4, 9)
 	e.Node, e.First = late.Node(), true

@@ -7,6 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,11 +21,11 @@ var ErrContended = errors.New("several nodes are claiming this user at once; try
 // only if somebody wrote within the last.
 const claimTries = 8
 
-func (c *cache) Claim(ctx context.Context, e presence.Entry, dead func(presence.Instance) bool) (held presence.Entry, ours bool, err error) {
-	return c.Replace(ctx, presence.Entry{}, e, dead)
+func (c *cache) Claim(ctx context.Context, e model.Entry, dead func(model.Instance) bool) (held model.Entry, ours bool, err error) {
+	return c.Replace(ctx, model.Entry{}, e, dead)
 }
 
-func (c *cache) Replace(ctx context.Context, old, e presence.Entry, dead func(presence.Instance) bool) (held presence.Entry, ours bool, err error) {
+func (c *cache) Replace(ctx context.Context, old, e model.Entry, dead func(model.Instance) bool) (held model.Entry, ours bool, err error) {
 	s := c.shard(e.User)
 	var seen string
 	e.Node = c.Node()
@@ -38,12 +39,12 @@ func (c *cache) Replace(ctx context.Context, old, e presence.Entry, dead func(pr
 	for range claimTries {
 		there, ours, err := s.claim(ctx, &want, seen)
 		if err != nil {
-			return presence.Entry{}, false, s.unreachable(err)
+			return model.Entry{}, false, s.unreachable(err)
 		}
 		if ours {
 			return want, true, nil
 		}
-		held := presence.Entry{User: e.User}
+		held := model.Entry{User: e.User}
 		seen, want = there, e
 		if !decodeEntry(there, &held) || held.Session > e.Session && !held.Session.Believable(c.options.Now()) {
 			s.counts.malformed.Add(1)
@@ -61,24 +62,24 @@ func (c *cache) Replace(ctx context.Context, old, e presence.Entry, dead func(pr
 			return held, false, nil
 		}
 	}
-	return presence.Entry{}, false, fmt.Errorf("location cache, shard %s: %w", s.name, ErrContended)
+	return model.Entry{}, false, fmt.Errorf("location cache, shard %s: %w", s.name, ErrContended)
 }
 
-func (c *cache) Lookup(ctx context.Context, user presence.PublicID) (presence.Entry, error) {
+func (c *cache) Lookup(ctx context.Context, user presence.PublicID) (model.Entry, error) {
 	s := c.shard(user)
 	found, err := s.lookups.Do(ctx, user, s.lookUpAll)
 	if err != nil {
-		return presence.Entry{User: user}, s.unreachable(err)
+		return model.Entry{User: user}, s.unreachable(err)
 	}
 	if found.entry == nil || !found.entry.Session.Believable(c.options.Now()) {
-		return presence.Entry{User: user}, found.err
+		return model.Entry{User: user}, found.err
 	}
 	return *found.entry, nil
 }
 
 // claim writes want if there is nothing, or exactly seen; else it returns what is
 // there.
-func (s *cacheShard) claim(ctx context.Context, want *presence.Entry, seen string) (there string, ours bool, err error) {
+func (s *cacheShard) claim(ctx context.Context, want *model.Entry, seen string) (there string, ours bool, err error) {
 	if s.out.Load() {
 		return "", false, errOut
 	}

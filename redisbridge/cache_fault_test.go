@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -41,7 +42,7 @@ func (c *cacheCase) unknown() {
 	found, err := c.Locate(context.Background(), []presence.PublicID{"ann"})
 	require.ErrorIs(c.tb, err, registry.ErrUnreachable)
 	require.Empty(c.tb, found)
-	_, ours, err := c.Claim(context.Background(), presence.Entry{User: "ann", Session: 5}, nil)
+	_, ours, err := c.Claim(context.Background(), model.Entry{User: "ann", Session: 5}, nil)
 	require.ErrorIs(c.tb, err, registry.ErrUnreachable)
 	require.False(c.tb, ours)
 }
@@ -349,7 +350,7 @@ func TestCache_superseded_race(t *testing.T) {
 	})
 	const users = 200
 	var writing sync.WaitGroup
-	for session, each := range map[presence.Session]*cacheCase{5: c, 9: d} {
+	for session, each := range map[model.Session]*cacheCase{5: c, 9: d} {
 		writing.Go(func() {
 			for i := range 20 {
 				for u := range users {
@@ -365,7 +366,7 @@ func TestCache_superseded_race(t *testing.T) {
 	c.settle()
 	d.settle()
 	// What was restored may be a fix older than the last; the next one mends that.
-	last := func(u int) presence.Entry {
+	last := func(u int) model.Entry {
 		e := entryAt(1, 99, 9)
 		e.User, e.Node.Name = presence.PublicID(fmt.Sprint(u)), "n9"
 		return e
@@ -488,7 +489,7 @@ func TestCache_on_a_cluster(t *testing.T) {
 	c.put(7, entryAt(1, 2, 5))
 	require.Contains(t, c.all(), "superseded 7 by n2#17 9")
 	require.EqualValues(t, 9, c.find("ann")[0].Session)
-	_, ours, err := c.Claim(context.Background(), presence.Entry{User: "ann", Session: 10}, func(presence.Instance) bool { return true })
+	_, ours, err := c.Claim(context.Background(), model.Entry{User: "ann", Session: 10}, func(model.Instance) bool { return true })
 	require.NoError(t, err)
 	require.True(t, ours)
 	e := c.find("ann")[0].Entry

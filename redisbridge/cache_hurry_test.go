@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -66,7 +67,7 @@ func TestCache_who_has_no_time_left(t *testing.T) {
 			return err
 		},
 		"claim": func(ctx context.Context) error {
-			_, _, err := c.Claim(ctx, presence.Entry{User: "ann", Session: 5}, nil)
+			_, _, err := c.Claim(ctx, model.Entry{User: "ann", Session: 5}, nil)
 			return err
 		},
 	} {

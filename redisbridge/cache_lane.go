@@ -5,13 +5,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // cacheWrite is a Put or a Drop.
 type cacheWrite struct {
 	user  presence.UserID
-	entry *presence.Entry
+	entry *model.Entry
 	drop  bool
 }
 

@@ -7,12 +7,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 func TestCache_writes_linger_until_something_needs_them(t *testing.T) {
 	const batch = 8
-	ann := presence.Entry{User: "ann", Node: presence.Instance{Name: "n1", Epoch: 17}, Session: 5}
+	ann := model.Entry{User: "ann", Node: model.Instance{Name: "n1", Epoch: 17}, Session: 5}
 	first, urgent, other := ann, ann, ann
 	first.First, urgent.Urgent, other.User = true, true, "bob"
 	for name, end := range map[string]func(*cacheCase){
@@ -45,8 +45,8 @@ func TestCache_writes_linger_until_something_needs_them(t *testing.T) {
 
 func TestCache_a_lingering_write_is_sent_in_the_end(t *testing.T) {
 	c := onShared(t, func(o *CacheOptions) { o.Linger = 20 * time.Millisecond })
-	for session := presence.Session(1); session <= 3; session++ {
-		c.put(1, presence.Entry{User: "ann", Node: c.Node(), Session: session})
+	for session := model.Session(1); session <= 3; session++ {
+		c.put(1, model.Entry{User: "ann", Node: c.Node(), Session: session})
 		held, err := c.Lookup(t.Context(), "ann")
 		require.NoError(t, err)
 		require.Equal(t, session, held.Session)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/rendezvous"
 	"github.com/kith-nearby/kith/presence"
@@ -18,7 +19,7 @@ import (
 // Found is the entry of one of those asked for.
 type Found struct {
 	Index int // among those asked for
-	presence.Entry
+	model.Entry
 }
 
 // maxKeys is the most keys that one command reads: few enough not to keep others

@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -30,7 +31,7 @@ func (h *heard) say(format string, args ...any) {
 
 func (h *heard) Lost(user presence.UserID) { h.say("lost %d", user) }
 
-func (h *heard) Superseded(user presence.UserID, by presence.Instance, s presence.Session) {
+func (h *heard) Superseded(user presence.UserID, by model.Instance, s model.Session) {
 	h.say("superseded %d by %v %d", user, by, s)
 }
 
@@ -74,7 +75,7 @@ func openCache(tb testing.TB, url string, change ...func(*CacheOptions)) *cacheC
 	tb.Helper()
 	c := &cacheCase{heard: &heard{}, tb: tb, log: &bytes.Buffer{}}
 	o := DefaultCacheOptions()
-	o.Shards, o.Stage, o.Node = []string{url}, newStage(), presence.Instance{Name: "n1", Epoch: 17}
+	o.Shards, o.Stage, o.Node = []string{url}, newStage(), model.Instance{Name: "n1", Epoch: 17}
 	o.Deadline, o.Outage, o.Failover, o.Check = 5*time.Second, 10*time.Second, 10*time.Second, 30*time.Millisecond
 	o.Linger = time.Millisecond
 	o.Logger = slog.New(slog.NewTextHandler(c.log, &slog.HandlerOptions{
@@ -115,7 +116,7 @@ func (c *cacheCase) settle() {
 	})
 }
 
-func (c *cacheCase) put(user presence.UserID, e presence.Entry) {
+func (c *cacheCase) put(user presence.UserID, e model.Entry) {
 	c.tb.Helper()
 	c.Put(user, &e)
 	c.settle()
@@ -198,7 +199,7 @@ func TestCache_put_and_locate(t *testing.T) {
 func TestCache_old_values_tell(t *testing.T) {
 	earlier, later := entryAt(1, 2, 4), entryAt(1, 2, 9)
 	earlier.Node.Name, later.Node.Name = "n0", "n2"
-	value := func(e presence.Entry) string {
+	value := func(e model.Entry) string {
 		text, _ := appendEntry(nil, &e)
 		return string(text)
 	}
@@ -262,7 +263,7 @@ func TestCache_a_foreign_type_is_replaced(t *testing.T) {
 			held, ours, err := c.Claim(ctx, e, nil)
 			require.NoError(t, err, name)
 			require.True(t, ours)
-			require.Equal(t, presence.Session(5), held.Session)
+			require.Equal(t, model.Session(5), held.Session)
 			require.Len(t, c.find("ann"), 1, name)
 			require.NoError(t, raw.Del(ctx, c.keys.user("ann")).Err())
 		}
@@ -273,10 +274,10 @@ func TestCache_a_foreign_type_is_replaced(t *testing.T) {
 func TestCache_drop_deletes_only_its_own(t *testing.T) {
 	eachRedis(t, func(t *testing.T, c *cacheCase, raw redis.UniversalClient) {
 		mine := entryAt(1, 2, 55)
-		for name, change := range map[string]func(e *presence.Entry){
-			"earlier session": func(e *presence.Entry) { e.Session = 5 },
-			"other epoch":     func(e *presence.Entry) { e.Node.Epoch = 7 },
-			"other node":      func(e *presence.Entry) { e.Node.Name = "xn1" },
+		for name, change := range map[string]func(e *model.Entry){
+			"earlier session": func(e *model.Entry) { e.Session = 5 },
+			"other epoch":     func(e *model.Entry) { e.Node.Epoch = 7 },
+			"other node":      func(e *model.Entry) { e.Node.Name = "xn1" },
 		} {
 			c.put(7, mine)
 			other := mine
@@ -306,14 +307,14 @@ func TestCache_entries_lapse(t *testing.T) {
 }
 
 func TestCache_claim(t *testing.T) {
-	n1, n2 := presence.Instance{Name: "n1", Epoch: 17}, presence.Instance{Name: "n2", Epoch: 3}
-	none := func(presence.Instance) bool { return false }
+	n1, n2 := model.Instance{Name: "n1", Epoch: 17}, model.Instance{Name: "n2", Epoch: 3}
+	none := func(model.Instance) bool { return false }
 	for name, tt := range map[string]struct {
-		node    presence.Instance // zero = nothing stands there
-		session presence.Session
+		node    model.Instance // zero = nothing stands there
+		session model.Session
 		dead    bool
 		ours    bool
-		becomes presence.Session
+		becomes model.Session
 	}{
 		"nothing":                       {ours: true, becomes: 50},
 		"own, earlier":                  {node: n1, session: 40, ours: true, becomes: 50},
@@ -322,8 +323,8 @@ func TestCache_claim(t *testing.T) {
 		"another's, later":              {node: n2, session: 60, becomes: 60},
 		"a dead one's":                  {node: n2, session: 40, dead: true, ours: true, becomes: 50},
 		"a dead one's, later":           {node: n2, session: 60, dead: true, ours: true, becomes: 61},
-		"own name, an epoch that ended": {node: presence.Instance{Name: "n1", Epoch: 16}, session: 60, ours: true, becomes: 61},
-		"own name, an epoch to come":    {node: presence.Instance{Name: "n1", Epoch: 18}, session: 40, becomes: 40},
+		"own name, an epoch that ended": {node: model.Instance{Name: "n1", Epoch: 16}, session: 60, ours: true, becomes: 61},
+		"own name, an epoch to come":    {node: model.Instance{Name: "n1", Epoch: 18}, session: 40, becomes: 40},
 	} {
 		t.Run(name, func(t *testing.T) {
 			eachRedis(t, func(t *testing.T, c *cacheCase, raw redis.UniversalClient) {
@@ -335,9 +336,9 @@ func TestCache_claim(t *testing.T) {
 				}
 				dead := none
 				if tt.dead {
-					dead = func(i presence.Instance) bool { return i == tt.node }
+					dead = func(i model.Instance) bool { return i == tt.node }
 				}
-				held, ours, err := c.Claim(context.Background(), presence.Entry{User: "ann", Session: 50}, dead)
+				held, ours, err := c.Claim(context.Background(), model.Entry{User: "ann", Session: 50}, dead)
 				require.NoError(t, err)
 				require.Equal(t, tt.ours, ours)
 				require.Equal(t, tt.becomes, held.Session)
@@ -359,10 +360,10 @@ func TestCache_claim(t *testing.T) {
 func TestCache_claims_at_once_have_one_winner(t *testing.T) {
 	c := onShared(t)
 	d := openCache(t, c.options.Shards[0], func(o *CacheOptions) {
-		o.Stage, o.Node, o.Deadline, o.Outage, o.Failover = c.options.Stage, presence.Instance{Name: "n2", Epoch: 3}, 2*time.Second, 5*time.Second, 5*time.Second
+		o.Stage, o.Node, o.Deadline, o.Outage, o.Failover = c.options.Stage, model.Instance{Name: "n2", Epoch: 3}, 2*time.Second, 5*time.Second, 5*time.Second
 	})
-	gone := presence.Instance{Name: "n0", Epoch: 1}
-	dead := func(i presence.Instance) bool { return i == gone }
+	gone := model.Instance{Name: "n0", Epoch: 1}
+	dead := func(i model.Instance) bool { return i == gone }
 	for i := range 200 {
 		name := presence.PublicID(fmt.Sprint("user", i))
 		if i%2 == 0 {
@@ -374,7 +375,7 @@ func TestCache_claims_at_once_have_one_winner(t *testing.T) {
 		var claiming sync.WaitGroup
 		for j, each := range []*cacheCase{c, d} {
 			claiming.Go(func() {
-				_, ours, err := each.Claim(context.Background(), presence.Entry{User: name, Session: 9}, dead)
+				_, ours, err := each.Claim(context.Background(), model.Entry{User: name, Session: 9}, dead)
 				if err != nil {
 					t.Error(err)
 				}
@@ -391,7 +392,7 @@ func TestCache_put_then_locate_meets(t *testing.T) {
 	const rounds = 500
 	c := onShared(t)
 	d := openCache(t, c.options.Shards[0], func(o *CacheOptions) {
-		o.Stage, o.Node, o.Deadline, o.Outage, o.Failover = c.options.Stage, presence.Instance{Name: "n2", Epoch: 3}, 2*time.Second, 5*time.Second, 5*time.Second
+		o.Stage, o.Node, o.Deadline, o.Outage, o.Failover = c.options.Stage, model.Instance{Name: "n2", Epoch: 3}, 2*time.Second, 5*time.Second, 5*time.Second
 	})
 	arrive := func(at *cacheCase, user int, me, friend presence.PublicID) bool {
 		e := entryAt(1, 2, 5)
@@ -481,13 +482,13 @@ func TestCache_many_names_in_several_commands_and_shards(t *testing.T) {
 
 func TestCache_SetNode_claims_as_the_new_instance(t *testing.T) {
 	c := openCache(t, mini(t).url())
-	_, ours, err := c.Claim(context.Background(), presence.Entry{User: "ann", Session: 5}, nil)
+	_, ours, err := c.Claim(context.Background(), model.Entry{User: "ann", Session: 5}, nil)
 	require.NoError(t, err)
 	require.True(t, ours)
-	c.SetNode(presence.Instance{Name: "n1", Epoch: 18})
-	held, ours, err := c.Claim(context.Background(), presence.Entry{User: "ann", Session: 5}, nil)
+	c.SetNode(model.Instance{Name: "n1", Epoch: 18})
+	held, ours, err := c.Claim(context.Background(), model.Entry{User: "ann", Session: 5}, nil)
 	require.NoError(t, err)
 	require.True(t, ours)
-	require.Equal(t, presence.Instance{Name: "n1", Epoch: 18}, held.Node)
-	require.Equal(t, presence.Session(6), held.Session)
+	require.Equal(t, model.Instance{Name: "n1", Epoch: 18}, held.Node)
+	require.Equal(t, model.Session(6), held.Session)
 }

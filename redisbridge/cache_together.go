@@ -6,12 +6,13 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // lookedUp is the outcome of one user's lookup.
 type lookedUp struct {
-	entry *presence.Entry // nil = there is none, or err is set
+	entry *model.Entry // nil = there is none, or err is set
 	err   error
 }
 

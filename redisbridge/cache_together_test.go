@@ -9,20 +9,21 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 func TestCache_concurrent_replacements_overwrite_only_what_was_seen(t *testing.T) {
-	leaving, rival := presence.Instance{Name: "n2", Epoch: 3}, presence.Instance{Name: "n3", Epoch: 4}
+	leaving, rival := model.Instance{Name: "n2", Epoch: 3}, model.Instance{Name: "n3", Epoch: 4}
 	eachRedis(t, func(t *testing.T, c *cacheCase, raw redis.UniversalClient) {
-		write := func(e presence.Entry) {
+		write := func(e model.Entry) {
 			text, _ := appendEntry(nil, &e)
 			assert.NoError(t, raw.Set(t.Context(), c.keys.user(e.User), text, 0).Err())
 		}
 		var users sync.WaitGroup
 		for i := range 40 {
 			users.Go(func() {
-				e := entryAt(1, 2, presence.Session(1+i))
+				e := entryAt(1, 2, model.Session(1+i))
 				e.User, e.Node = presence.PublicID(fmt.Sprint("user", i)), leaving
 				write(e)
 				old, err := c.Lookup(t.Context(), e.User)
@@ -34,7 +35,7 @@ func TestCache_concurrent_replacements_overwrite_only_what_was_seen(t *testing.T
 					e.Node = rival
 					write(e)
 				}
-				held, ours, err := c.Replace(t.Context(), old, presence.Entry{User: e.User, Session: 100}, func(i presence.Instance) bool { return i == leaving })
+				held, ours, err := c.Replace(t.Context(), old, model.Entry{User: e.User, Session: 100}, func(i model.Instance) bool { return i == leaving })
 				assert.NoError(t, err)
 				assert.Equal(t, !overtaken, ours)
 				assert.Equal(t, overtaken, held.Node == rival)

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -27,7 +28,7 @@ const maxEntry = 512
 
 // appendEntry appends e's value to b, and returns it with where in it the end
 // begins that says whose it is.
-func appendEntry(b []byte, e *presence.Entry) (value []byte, tail int) {
+func appendEntry(b []byte, e *model.Entry) (value []byte, tail int) {
 	b = append(b, '{')
 	if e.Located {
 		b = append(b, `"lat":`...)
@@ -98,16 +99,16 @@ func appendEscaped(b []byte, s string) []byte {
 
 // decodeEntry reads a value into e, whose User and First it leaves alone, and
 // reports whether it is one.
-func decodeEntry(s string, e *presence.Entry) bool {
+func decodeEntry(s string, e *model.Entry) bool {
 	d := entryDecoder{s: s, acc: presence.Unset()}
 	if len(s) > maxEntry || !d.object() || !d.complete() {
 		return false
 	}
-	node, err := presence.ParseInstance(d.node)
+	node, err := model.ParseInstance(d.node)
 	if err != nil {
 		return false
 	}
-	e.Node, e.Session = node, presence.Session(d.session)
+	e.Node, e.Session = node, model.Session(d.session)
 	e.Located = d.has&hasLat != 0
 	e.At, e.TS, e.Accuracy = geo.Point{Lat: int32(d.lat), Lng: int32(d.lng)}, presence.Millis(d.ts), d.acc
 	e.Rested, e.Radius, e.Until = presence.Millis(d.rested), d.radius, presence.Millis(d.until)

@@ -11,16 +11,17 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 const someEntry = `{"lat":37.5665432,"lng":126.9780987,"ts":1800000000123,"acc":8.5,"node":"n1#17","s":1800000000000000}`
 
-func entryAt(lat, lng float64, session presence.Session) presence.Entry {
+func entryAt(lat, lng float64, session model.Session) model.Entry {
 	at, _ := geo.FromDegrees(lat, lng)
-	return presence.Entry{
+	return model.Entry{
 		User: "ann", At: at, TS: 1_800_000_000_123, Accuracy: 8.5, Located: true,
-		Node: presence.Instance{Name: "n1", Epoch: 17}, Session: session,
+		Node: model.Instance{Name: "n1", Epoch: 17}, Session: session,
 	}
 }
 
@@ -41,13 +42,13 @@ func TestEntry_text(t *testing.T) {
 	require.Equal(t, 1, tail)
 }
 
-func anyEntry(t *rapid.T) presence.Entry {
-	e := presence.Entry{
-		Node: presence.Instance{
+func anyEntry(t *rapid.T) model.Entry {
+	e := model.Entry{
+		Node: model.Instance{
 			Name:  rapid.StringMatching(`[a-zA-Z0-9._"\\\x01é-]{1,20}`).Draw(t, "name"),
 			Epoch: rapid.Uint64Min(1).Draw(t, "epoch"),
 		},
-		Session:  presence.Session(rapid.Uint64Range(1, 1<<53-1).Draw(t, "session")),
+		Session:  model.Session(rapid.Uint64Range(1, 1<<53-1).Draw(t, "session")),
 		Located:  rapid.Bool().Draw(t, "located"),
 		Accuracy: presence.Unset(),
 	}
@@ -63,7 +64,7 @@ func anyEntry(t *rapid.T) presence.Entry {
 	return e
 }
 
-func sameEntry(a, b presence.Entry) bool {
+func sameEntry(a, b model.Entry) bool {
 	accuracy := a.Accuracy == b.Accuracy || a.Accuracy != a.Accuracy && b.Accuracy != b.Accuracy
 	a.Accuracy, b.Accuracy = 0, 0
 	return accuracy && a == b
@@ -73,7 +74,7 @@ func TestEntry_is_a_round_trip_and_JSON(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e := anyEntry(t)
 		text, tail := appendEntry(nil, &e)
-		var back presence.Entry
+		var back model.Entry
 		if !decodeEntry(string(text), &back) || !sameEntry(e, back) {
 			t.Fatalf("%s is not read as it was written", text)
 		}
@@ -102,10 +103,10 @@ func TestEntry_what_others_write_is_read(t *testing.T) {
 		`{"lat":-90,"lng":179.9999999,"ts":0,"acc":1e3,"node":"n1#17","s":5}`,
 		`{"lat":0,"lng":0,"ts":3,"acc":0,"node":"n1#17","s":5,"new":"x\"y","more":-1.5e-7,"flag":true,"off":false,"nil":null}`,
 	} {
-		var e presence.Entry
+		var e model.Entry
 		require.True(t, decodeEntry(text, &e), text)
-		require.Equal(t, presence.Session(5), e.Session)
-		require.Equal(t, presence.Instance{Name: "n1", Epoch: 17}, e.Node)
+		require.Equal(t, model.Session(5), e.Session)
+		require.Equal(t, model.Instance{Name: "n1", Epoch: 17}, e.Node)
 	}
 }
 
@@ -133,7 +134,7 @@ func hostile() []string {
 
 func TestEntry_what_is_none_is_refused(t *testing.T) {
 	for _, text := range hostile() {
-		before := presence.Entry{User: "ann", Session: 1}
+		before := model.Entry{User: "ann", Session: 1}
 		e := before
 		require.False(t, decodeEntry(text, &e), "%.100s", text)
 		require.True(t, e == before, "%.100s", text)
@@ -148,7 +149,7 @@ func FuzzEntry(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		var e presence.Entry
+		var e model.Entry
 		if !decodeEntry(text, &e) {
 			return
 		}
@@ -156,7 +157,7 @@ func FuzzEntry(f *testing.F) {
 			t.Fatalf("%q was taken for an entry", text)
 		}
 		again, _ := appendEntry(nil, &e)
-		var back presence.Entry
+		var back model.Entry
 		if !decodeEntry(string(again), &back) || !sameEntry(e, back) {
 			t.Fatalf("%q came back as %q", text, again)
 		}
@@ -173,10 +174,10 @@ func TestEntry_arguments_are_not_printed(t *testing.T) {
 }
 
 func TestEntry_KeepsWhatAnotherNodeResumesFrom(t *testing.T) {
-	want := presence.Entry{Located: true, TS: 5, Accuracy: 8, Radius: 250.5, Until: 9000, Lasts: 2700, Node: presence.Instance{Name: "n1", Epoch: 2}, Session: 3}
+	want := model.Entry{Located: true, TS: 5, Accuracy: 8, Radius: 250.5, Until: 9000, Lasts: 2700, Node: model.Instance{Name: "n1", Epoch: 2}, Session: 3}
 	value, tail := appendEntry(nil, &want)
 	require.Equal(t, `"node":"n1#2","s":3}`, string(value[tail:]))
-	var got presence.Entry
+	var got model.Entry
 	require.True(t, decodeEntry(string(value), &got))
 	require.Equal(t, want, got)
 }

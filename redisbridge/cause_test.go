@@ -17,6 +17,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -163,7 +164,7 @@ func requireCacheTellsNothing(t *testing.T, url string, logger *slog.Logger) {
 	for range 2 {
 		_, err := c.Locate(context.Background(), []presence.PublicID{"ann"})
 		requireNoSecret(t, err)
-		_, _, err = c.Claim(context.Background(), presence.Entry{User: "ann", Session: 5}, nil)
+		_, _, err = c.Claim(context.Background(), model.Entry{User: "ann", Session: 5}, nil)
 		requireNoSecret(t, err)
 		c.shards[0].out.Store(false) // and so that they ask
 	}

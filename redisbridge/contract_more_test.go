@@ -7,9 +7,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/registry/registrytest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 type opener = func(t *testing.T, cfg registry.Config) registrytest.Subject
@@ -41,7 +41,7 @@ func ok(t *testing.T, s registrytest.Subject, c registry.Command) registry.Done 
 func alive(t *testing.T, s registrytest.Subject, name string) registry.Life {
 	t.Helper()
 	return registry.Life{
-		Instance: presence.Instance{Name: name, Epoch: ok(t, s, registry.Register{Name: name, Boot: "boot"}).Epoch}, Boot: "boot",
+		Instance: model.Instance{Name: name, Epoch: ok(t, s, registry.Register{Name: name, Boot: "boot"}).Epoch}, Boot: "boot",
 	}
 }
 
@@ -55,7 +55,7 @@ func tombstoneAge(t *testing.T, open opener) {
 	s.Advance(100 * time.Millisecond)
 	ok(t, s, claim)
 	ok(t, s, registry.Bury{Token: tok, Age: 90})
-	require.Equal(t, []bool{false}, give[registry.Tombstones](t, s, registry.Buried{Instances: []presence.Instance{dead.Instance}}).Buried)
+	require.Equal(t, []bool{false}, give[registry.Tombstones](t, s, registry.Buried{Instances: []model.Instance{dead.Instance}}).Buried)
 }
 
 // guestGoes looks at keys that no command reads: the data

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/registry/registrytest"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
@@ -88,7 +89,7 @@ func (s subject) PeersIn(room presence.RoomID) (all []registrytest.Peer) {
 	var d decoder
 	for id, row := range rows {
 		guest := strings.Fields(row)[1]
-		p := registrytest.Peer{Peer: presence.PeerID(id), Guest: presence.GuestID(guest), Data: bytesOf(data[guest])}
+		p := registrytest.Peer{Peer: model.PeerID(id), Guest: model.GuestID(guest), Data: bytesOf(data[guest])}
 		p.Owner, p.Version = d.peer(row)
 		all = append(all, p)
 	}
@@ -102,8 +103,8 @@ func (s subject) Departures() (all []registrytest.Departure) {
 	var d decoder
 	for _, e := range entries {
 		all = append(all, registrytest.Departure{
-			Room: presence.RoomID(text(e.Values["room"])), Peer: presence.PeerID(text(e.Values["peer"])),
-			Guest: presence.GuestID(text(e.Values["guest"])), Owner: d.instance(text(e.Values["owner"])),
+			Room: presence.RoomID(text(e.Values["room"])), Peer: model.PeerID(text(e.Values["peer"])),
+			Guest: model.GuestID(text(e.Values["guest"])), Owner: d.instance(text(e.Values["owner"])),
 		})
 	}
 	require.NoError(s.tb, d.err)

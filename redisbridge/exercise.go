@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/sys/resolve"
 	"github.com/kith-nearby/kith/presence"
@@ -32,7 +33,7 @@ func (b *bridge) Exercise(ctx context.Context) (err error) {
 		}
 		return done
 	}
-	life := registry.Life{Instance: presence.Instance{Name: "doctor"}, Boot: "doctor"}
+	life := registry.Life{Instance: model.Instance{Name: "doctor"}, Boot: "doctor"}
 	life.Epoch = do(registry.Register{Name: life.Name, Boot: life.Boot}).Epoch
 	do(registry.Beat{Life: life})
 	do(registry.List{})
@@ -58,7 +59,7 @@ func ExerciseCache(ctx context.Context, url, stage string) error {
 	resolve.Await(ctx, Hosts(url)...)
 	o := DefaultCacheOptions()
 	o.Shards, o.Stage, o.scratch = []string{url}, stage, scratch()
-	o.Node, o.TTL, o.Deadline = presence.Instance{Name: "doctor", Epoch: 1}, time.Minute, o.Outage
+	o.Node, o.TTL, o.Deadline = model.Instance{Name: "doctor", Epoch: 1}, time.Minute, o.Outage
 	opened, err := OpenCache(o, noEvents{})
 	if err != nil {
 		return err
@@ -75,7 +76,7 @@ func ExerciseCache(ctx context.Context, url, stage string) error {
 	for i := range names {
 		names[i] = presence.PublicID(strconv.Itoa(i))
 	}
-	if _, _, err := c.Claim(ctx, presence.Entry{User: names[0], Session: 1}, func(presence.Instance) bool { return true }); err != nil {
+	if _, _, err := c.Claim(ctx, model.Entry{User: names[0], Session: 1}, func(model.Instance) bool { return true }); err != nil {
 		return fmt.Errorf("claim: %w", err)
 	}
 	if err := c.writeAndRead(ctx, names, c.Put, len(names)); err != nil {
@@ -88,9 +89,9 @@ func ExerciseCache(ctx context.Context, url, stage string) error {
 }
 
 // writeAndRead queues a write for each name, and waits until want of them have an entry.
-func (c *cache) writeAndRead(ctx context.Context, names []presence.PublicID, write func(presence.UserID, *presence.Entry), want int) error {
+func (c *cache) writeAndRead(ctx context.Context, names []presence.PublicID, write func(presence.UserID, *model.Entry), want int) error {
 	for i, name := range names {
-		write(presence.UserID(i+1), &presence.Entry{User: name, Node: c.Node(), Session: 1, First: true})
+		write(presence.UserID(i+1), &model.Entry{User: name, Node: c.Node(), Session: 1, First: true})
 	}
 	giveUp := time.After(c.options.Outage)
 	for {
@@ -111,6 +112,6 @@ func (c *cache) writeAndRead(ctx context.Context, names []presence.PublicID, wri
 
 type noEvents struct{}
 
-func (noEvents) Lost(presence.UserID)                                            {}
-func (noEvents) Superseded(presence.UserID, presence.Instance, presence.Session) {}
-func (noEvents) Discontinuity(string, DiscontinuityKind)                         {}
+func (noEvents) Lost(presence.UserID)                                      {}
+func (noEvents) Superseded(presence.UserID, model.Instance, model.Session) {}
+func (noEvents) Discontinuity(string, DiscontinuityKind)                   {}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -52,33 +53,33 @@ func (b *Bridge) MayList(ctx context.Context) error { return b.impl.MayList(ctx)
 // one or more Redis servers. All its methods may be called concurrently.
 type Cache struct {
 	impl interface {
-		SetNode(i presence.Instance)
-		Node() presence.Instance
-		Put(user presence.UserID, e *presence.Entry)
-		Drop(user presence.UserID, e *presence.Entry)
+		SetNode(i model.Instance)
+		Node() model.Instance
+		Put(user presence.UserID, e *model.Entry)
+		Drop(user presence.UserID, e *model.Entry)
 		Flush()
 		Close(ctx context.Context) error
-		Claim(ctx context.Context, e presence.Entry, dead func(presence.Instance) bool) (held presence.Entry, ours bool, err error)
-		Replace(ctx context.Context, old, e presence.Entry, dead func(presence.Instance) bool) (held presence.Entry, ours bool, err error)
-		Lookup(ctx context.Context, user presence.PublicID) (presence.Entry, error)
+		Claim(ctx context.Context, e model.Entry, dead func(model.Instance) bool) (held model.Entry, ours bool, err error)
+		Replace(ctx context.Context, old, e model.Entry, dead func(model.Instance) bool) (held model.Entry, ours bool, err error)
+		Lookup(ctx context.Context, user presence.PublicID) (model.Entry, error)
 		Locate(ctx context.Context, names []presence.PublicID) ([]Found, error)
 		Stats() []CacheStats
 	}
 }
 
 // SetNode changes which instance this process is.
-func (c *Cache) SetNode(i presence.Instance) { c.impl.SetNode(i) }
+func (c *Cache) SetNode(i model.Instance) { c.impl.SetNode(i) }
 
 // Node is which instance this process is.
-func (c *Cache) Node() presence.Instance { return c.impl.Node() }
+func (c *Cache) Node() model.Instance { return c.impl.Node() }
 
 // Put writes a user's entry, soon; e is immutable. It never waits: what finds the
 // queue full is dropped and counted.
-func (c *Cache) Put(user presence.UserID, e *presence.Entry) { c.impl.Put(user, e) }
+func (c *Cache) Put(user presence.UserID, e *model.Entry) { c.impl.Put(user, e) }
 
 // Drop deletes a user's entry if it still is of e's node and session, after all
 // that was put before. It never waits, as Put.
-func (c *Cache) Drop(user presence.UserID, e *presence.Entry) { c.impl.Drop(user, e) }
+func (c *Cache) Drop(user presence.UserID, e *model.Entry) { c.impl.Drop(user, e) }
 
 // Flush sends the queued writes now. It does not wait for them.
 func (c *Cache) Flush() { c.impl.Flush() }
@@ -100,19 +101,19 @@ func (c *Cache) Close(ctx context.Context) error { return c.impl.Close(ctx) }
 // It returns the entry that stands now, ours with the session that counts. Its
 // time to live begins anew. An entry of this very instance keeps its position if
 // e has none. An error is registry.ErrUnreachable or ErrContended.
-func (c *Cache) Claim(ctx context.Context, e presence.Entry, dead func(presence.Instance) bool) (held presence.Entry, ours bool, err error) {
+func (c *Cache) Claim(ctx context.Context, e model.Entry, dead func(model.Instance) bool) (held model.Entry, ours bool, err error) {
 	return c.impl.Claim(ctx, e, dead)
 }
 
 // Replace is Claim for a caller that has just read the entry old. It saves a round trip if
 // that entry is unchanged.
-func (c *Cache) Replace(ctx context.Context, old, e presence.Entry, dead func(presence.Instance) bool) (held presence.Entry, ours bool, err error) {
+func (c *Cache) Replace(ctx context.Context, old, e model.Entry, dead func(model.Instance) bool) (held model.Entry, ours bool, err error) {
 	return c.impl.Replace(ctx, old, e, dead)
 }
 
 // Lookup reads one user's entry; its Session is 0 if there is none. Unlike Locate it does
 // not wait for queued writes. An error is registry.ErrUnreachable.
-func (c *Cache) Lookup(ctx context.Context, user presence.PublicID) (presence.Entry, error) {
+func (c *Cache) Lookup(ctx context.Context, user presence.PublicID) (model.Entry, error) {
 	return c.impl.Lookup(ctx, user)
 }
 

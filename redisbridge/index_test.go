@@ -6,6 +6,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -22,9 +23,9 @@ func spoiled(t *testing.T, b *bridge) {
 	for _, room := range []presence.RoomID{"good", "word", "type", "rows"} {
 		epoch := must[registry.Pinned](t, b, registry.Pin{Life: a, Room: room}).Epoch
 		marks[registry.Item{Room: room}] = epoch
-		for _, peer := range []presence.PeerID{"p1", "p2"} {
+		for _, peer := range []model.PeerID{"p1", "p2"} {
 			require.Equal(t, registry.OK, must[registry.Done](t, b, registry.UpsertPeer{
-				Life: a, Room: room, Epoch: epoch, Peer: peer, Guest: presence.GuestID(peer), Version: 7,
+				Life: a, Room: room, Epoch: epoch, Peer: peer, Guest: model.GuestID(peer), Version: 7,
 			}).Code)
 			marks[registry.Item{Room: room, Peer: peer}] = 7
 		}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/kith-nearby/kith/internal/domain/followlink"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -79,10 +80,10 @@ func (k keys) registry(name string) string { return k.live + instancePrefix + na
 func (k keys) instances() string           { return k.live + "instances" }
 func (k keys) epoch() string               { return k.live + "epoch" }
 
-func (k keys) heartbeat(i presence.Instance) string { return k.live + instancePrefix + i.String() }
+func (k keys) heartbeat(i model.Instance) string { return k.live + instancePrefix + i.String() }
 
-func (k keys) roomsOf(i presence.Instance) string { return k.heartbeat(i) + roomsSuffix }
-func (k keys) peersOf(i presence.Instance) string { return k.heartbeat(i) + peersSuffix }
+func (k keys) roomsOf(i model.Instance) string { return k.heartbeat(i) + roomsSuffix }
+func (k keys) peersOf(i model.Instance) string { return k.heartbeat(i) + peersSuffix }
 
 func (k keys) room(id presence.RoomID) string       { return k.live + "room:" + string(id) }
 func (k keys) pin(id presence.RoomID) string        { return k.live + "roomInstance:" + string(id) }
@@ -101,7 +102,7 @@ func (k keys) tombstones() string { return k.live + "tombstones" }
 func (k keys) marker() string     { return k.live + "marker" }
 func (k keys) left() string       { return k.live + "left" }
 
-func (k keys) observed(i presence.Instance) string { return k.live + "observed:" + i.String() }
+func (k keys) observed(i model.Instance) string { return k.live + "observed:" + i.String() }
 
 // everything is a pattern of SCAN: all keys with the tag.
 func (k keys) everything() string { return escapeGlob(k.live) + "*" }
@@ -114,8 +115,8 @@ func escapeGlob(s string) string {
 // found is what a key says by its name.
 type found struct {
 	room  presence.RoomID
-	name  string            // of the registry
-	index presence.Instance // that has an index set
+	name  string         // of the registry
+	index model.Instance // that has an index set
 }
 
 // parse reads a key with the tag. A key that names neither a room, nor an
@@ -149,7 +150,7 @@ func parseInstanceKey(id string) found {
 			return found{} // the heartbeat, which lapses by itself
 		}
 	}
-	instance, err := presence.ParseInstance(owner)
+	instance, err := model.ParseInstance(owner)
 	if err != nil {
 		return found{}
 	}

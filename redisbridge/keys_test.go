@@ -9,11 +9,12 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/internal/domain/followlink"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // spelt are all keys of liveness for one instance and room.
-func spelt(k keys, i presence.Instance, room presence.RoomID) []string {
+func spelt(k keys, i model.Instance, room presence.RoomID) []string {
 	return append(k.all(room),
 		k.registry(i.Name), k.instances(), k.epoch(), k.heartbeat(i), k.roomsOf(i), k.peersOf(i), k.leader(), k.term(), k.tombstones(), k.marker(),
 		k.observed(i), k.left())
@@ -23,7 +24,7 @@ func TestRB6_keys_have_prefix_and_tag_and_differ(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		id := rapid.StringMatching(`[A-Za-z0-9._~@-]{1,64}`)
 		k := newKeys(id.Draw(t, "stage"))
-		i := presence.Instance{Name: id.Draw(t, "name"), Epoch: rapid.Uint64Min(1).Draw(t, "epoch")}
+		i := model.Instance{Name: id.Draw(t, "name"), Epoch: rapid.Uint64Min(1).Draw(t, "epoch")}
 		room := presence.RoomID(id.Draw(t, "room"))
 		seen := map[string]bool{}
 		for _, key := range spelt(k, i, room) {

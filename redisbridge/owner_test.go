@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -49,7 +50,7 @@ func (o *owner) pin(room presence.RoomID, after uint64) uint64 {
 func (o *owner) upsert(i registry.Item, epoch, version uint64) {
 	o.t.Helper()
 	require.Equal(o.t, registry.OK, o.do(registry.UpsertPeer{
-		Life: o.life, Room: i.Room, Epoch: epoch, Peer: i.Peer, Guest: presence.GuestID(i.Peer), Version: version,
+		Life: o.life, Room: i.Room, Epoch: epoch, Peer: i.Peer, Guest: model.GuestID(i.Peer), Version: version,
 	}).(registry.Done).Code)
 }
 
@@ -83,7 +84,7 @@ func recovers(t *testing.T, b *bridge) {
 		}
 	}
 	for n := range ownedPeers {
-		i := registry.Item{Room: presence.RoomID(fmt.Sprintf("r%d", n%ownedRooms)), Peer: presence.PeerID(fmt.Sprintf("p%d", n))}
+		i := registry.Item{Room: presence.RoomID(fmt.Sprintf("r%d", n%ownedRooms)), Peer: model.PeerID(fmt.Sprintf("p%d", n))}
 		o.upsert(i, all[i.Room], uint64(n+1))
 		if o.rooms[i.Room] != 0 && n%3 > 0 {
 			o.peers[i] = uint64(n + 1)

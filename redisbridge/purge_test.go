@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -180,7 +181,7 @@ func fill(t *testing.T, b *bridge, of registry.Life) {
 	for i := range purgedRooms {
 		calls = append(calls, call{"pin", []string{
 			k.registry(of.Name), k.tombstones(), k.instances(), k.room(room(i)), k.pin(room(i)), k.roomsOf(of.Instance),
-			b.registryOf(presence.Instance{}), k.roomsOf(presence.Instance{}), k.epoch(),
+			b.registryOf(model.Instance{}), k.roomsOf(model.Instance{}), k.epoch(),
 		}, append(life(of), "", "0", 35_000, "meta", 90_000, string(room(i)), 0)})
 		if len(calls) == 500 {
 			flush()
@@ -188,7 +189,7 @@ func fill(t *testing.T, b *bridge, of registry.Life) {
 	}
 	for i := range purgedPeers {
 		in, peer := room(i%purgedRooms), "p"+strconv.Itoa(i)
-		none := k.peersOf(presence.Instance{})
+		none := k.peersOf(model.Instance{})
 		calls = append(calls, call{"upsert_peer", []string{
 			k.registry(of.Name), k.tombstones(), k.room(in), k.peers(in), k.guests(in), k.guestState(in),
 			k.peersOf(of.Instance), none, none,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -122,7 +123,7 @@ func (b *bridge) sweep(ctx context.Context, s *server, c registry.Sweep) (regist
 		swept   registry.Swept
 		rooms   = map[presence.RoomID]bool{}
 		names   = map[string]bool{}
-		indexes = map[presence.Instance]bool{}
+		indexes = map[model.Instance]bool{}
 		at      = position(c.From)
 	)
 	for range sweepScans {
@@ -154,7 +155,7 @@ func (b *bridge) sweep(ctx context.Context, s *server, c registry.Sweep) (regist
 	}
 	swept.Next = cursor(at)
 	swept.Rooms = slices.Sorted(maps.Keys(rooms))
-	swept.Indexes = slices.SortedFunc(maps.Keys(indexes), func(a, b presence.Instance) int {
+	swept.Indexes = slices.SortedFunc(maps.Keys(indexes), func(a, b model.Instance) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Epoch, b.Epoch))
 	})
 	for part := range slices.Chunk(slices.Sorted(maps.Keys(names)), registry.MaxPage) {
@@ -252,7 +253,7 @@ func (b *bridge) scanPeers(ctx context.Context, s *server, c registry.ScanPeers)
 	for pair := range slices.Chunk(fields, 2) {
 		owner, version := d.peer(pair[len(pair)-1])
 		page.Items = append(page.Items, registry.Stamped{
-			Item: registry.Item{Room: c.Room, Peer: presence.PeerID(pair[0])}, Owner: owner, Mark: version,
+			Item: registry.Item{Room: c.Room, Peer: model.PeerID(pair[0])}, Owner: owner, Mark: version,
 		})
 	}
 	return page, d.err
@@ -275,7 +276,7 @@ func (b *bridge) scanIndex(ctx context.Context, s *server, c registry.ScanIndex)
 	for _, e := range entries {
 		room, peer, _ := strings.Cut(e, "/")
 		page.Items = append(page.Items, registry.Stamped{
-			Item: registry.Item{Room: presence.RoomID(room), Peer: presence.PeerID(peer)}, Owner: c.Instance,
+			Item: registry.Item{Room: presence.RoomID(room), Peer: model.PeerID(peer)}, Owner: c.Instance,
 		})
 	}
 	for some := range slices.Chunk(page.Items, registry.MaxPage) {

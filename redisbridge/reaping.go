@@ -4,8 +4,8 @@ import (
 	"context"
 	"strconv"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func (b *bridge) acquire(ctx context.Context, s *server, c registry.Acquire) (registry.Reply, error) {
@@ -40,8 +40,8 @@ func (b *bridge) finish(ctx context.Context, s *server, c registry.Finish) (regi
 }
 
 // stampOf is how an instance stands in a row: "" is none.
-func stampOf(i presence.Instance) string {
-	if i == (presence.Instance{}) {
+func stampOf(i model.Instance) string {
+	if i == (model.Instance{}) {
 		return ""
 	}
 	return i.String()

@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -21,12 +22,12 @@ func TestRB3_a_connection_that_is_refused_is_no_answer(t *testing.T) {
 	b := open(t, "redis://:old@"+server.Addr()+"/0")
 	reads := []registry.Command{
 		registry.List{},
-		registry.Votes{Of: []presence.Instance{someone.Instance}},
+		registry.Votes{Of: []model.Instance{someone.Instance}},
 		registry.Sweep{},
 		registry.LookRooms{Rooms: []presence.RoomID{"r"}},
 		registry.ScanPeers{Room: "r"},
 		registry.ScanIndex{Instance: someone.Instance},
-		registry.Buried{Instances: []presence.Instance{someone.Instance}},
+		registry.Buried{Instances: []model.Instance{someone.Instance}},
 		registry.ReadRoom{Room: "r"},
 		registry.Beat{Life: someone},
 		registry.Acquire{Life: someone, Token: "t"},
@@ -53,7 +54,7 @@ func TestCache_a_connection_that_is_refused_writes_and_finds_nothing(t *testing.
 	c := openCache(t, "redis://:wrong@"+server.Addr()+"/0", func(o *CacheOptions) {
 		o.Deadline, o.Outage = 50*time.Millisecond, 100*time.Millisecond
 	})
-	e := presence.Entry{User: "ann", Session: 1}
+	e := model.Entry{User: "ann", Session: 1}
 	c.put(7, e)
 	_, err := c.Locate(context.Background(), []presence.PublicID{"ann"})
 	require.ErrorIs(t, err, registry.ErrUnreachable)
@@ -69,8 +70,8 @@ func TestCache_a_session_from_a_year_ahead_is_none(t *testing.T) {
 		key := c.keys.user("ann")
 		far := `{"node":"n9#17","s":9007199254740991}`
 		require.NoError(t, raw.Set(context.Background(), key, far, time.Minute).Err())
-		now := presence.Session(time.Now().UnixMicro())
-		c.put(7, presence.Entry{User: "ann", Node: c.Node(), Session: now, First: true})
+		now := model.Session(time.Now().UnixMicro())
+		c.put(7, model.Entry{User: "ann", Node: c.Node(), Session: now, First: true})
 		s := c.Stats()[0]
 		require.Zero(t, s.Superseded, "or the user would be kept out until the clocks have caught up")
 		require.EqualValues(t, 1, s.Malformed)
@@ -79,7 +80,7 @@ func TestCache_a_session_from_a_year_ahead_is_none(t *testing.T) {
 		require.Equal(t, now, found[0].Session)
 
 		require.NoError(t, raw.Set(context.Background(), key, far, time.Minute).Err())
-		_, ours, err := c.Claim(context.Background(), presence.Entry{User: "ann", Session: now}, func(presence.Instance) bool { return false })
+		_, ours, err := c.Claim(context.Background(), model.Entry{User: "ann", Session: now}, func(model.Instance) bool { return false })
 		require.NoError(t, err)
 		require.True(t, ours)
 	})

@@ -3,6 +3,7 @@ package redisbridge
 import (
 	"strconv"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -41,11 +42,11 @@ func (d *decoder) number(text string) uint64 {
 func (d *decoder) millis(text string) presence.Millis { return presence.Millis(d.number(text)) }
 
 // instance reads name#epoch; "" is none.
-func (d *decoder) instance(text string) presence.Instance {
+func (d *decoder) instance(text string) model.Instance {
 	if text == "" {
-		return presence.Instance{}
+		return model.Instance{}
 	}
-	i, err := presence.ParseInstance(text)
+	i, err := model.ParseInstance(text)
 	if err != nil {
 		d.fail("instance", text)
 	}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // seesAnother is how a script says that the row has another owner than it was
@@ -17,16 +17,16 @@ import (
 const seesAnother = "again"
 
 // registryOf is the registry's key of an owner, which may be none.
-func (b *bridge) registryOf(owner presence.Instance) string { return b.keys.registry(owner.Name) }
+func (b *bridge) registryOf(owner model.Instance) string { return b.keys.registry(owner.Name) }
 
-func epochOf(i presence.Instance) string { return strconv.FormatUint(i.Epoch, 10) }
+func epochOf(i model.Instance) string { return strconv.FormatUint(i.Epoch, 10) }
 
 func (b *bridge) pin(ctx context.Context, s *server, c registry.Pin) (registry.Reply, error) {
 	if err := possible(c.After); err != nil {
 		return nil, err
 	}
 	k := b.keys
-	var owner presence.Instance
+	var owner model.Instance
 	var d decoder
 	for range expectations {
 		args := append(life(c.Life), stampOf(owner), epochOf(owner), int64(c.Takeover), string(c.Meta),
@@ -68,7 +68,7 @@ func (b *bridge) release(ctx context.Context, s *server, c registry.Release) (re
 
 func (b *bridge) upsertPeer(ctx context.Context, s *server, c registry.UpsertPeer) (registry.Reply, error) {
 	k := b.keys
-	var owner, before presence.Instance // of the peer's row, of the guest's peer
+	var owner, before model.Instance // of the peer's row, of the guest's peer
 	var d decoder
 	for range expectations {
 		args := append(life(c.Life), string(c.Room), string(c.Peer), string(c.Guest), c.Version, string(c.Data),
@@ -103,7 +103,7 @@ func (b *bridge) deletePeer(ctx context.Context, s *server, c registry.DeletePee
 
 func (b *bridge) readRoom(ctx context.Context, s *server, c registry.ReadRoom) (registry.Reply, error) {
 	k := b.keys
-	var owner presence.Instance
+	var owner model.Instance
 	var d decoder
 	for range expectations {
 		reply, err := s.run(ctx, "read_room", []string{
@@ -143,7 +143,7 @@ func bytesOf(text string) []byte {
 // marks fills in what the rows of entries have under owner: epochs, or versions. A
 // row that cannot be read has none, and must not keep the rest of the index from
 // being read: what becomes of it is up to the scripts.
-func (b *bridge) marks(ctx context.Context, s *server, owner presence.Instance, entries []registry.Stamped) error {
+func (b *bridge) marks(ctx context.Context, s *server, owner model.Instance, entries []registry.Stamped) error {
 	rooms, peers := make([]*redis.SliceCmd, len(entries)), make([]*redis.StringCmd, len(entries))
 	foreign := func(_ redis.Cmder, e error) bool { return redis.HasErrorPrefix(e, "WRONGTYPE") }
 	err := s.pipeBut(ctx, foreign, func(p redis.Pipeliner) {
@@ -168,7 +168,7 @@ func (b *bridge) marks(ctx context.Context, s *server, owner presence.Instance, 
 	return nil
 }
 
-func peerMark(row string, owner presence.Instance) uint64 {
+func peerMark(row string, owner model.Instance) uint64 {
 	var d decoder
 	stamp, version := d.peer(row)
 	if d.err != nil || stamp != owner {
@@ -177,7 +177,7 @@ func peerMark(row string, owner presence.Instance) uint64 {
 	return version
 }
 
-func roomMark(cells []any, owner presence.Instance) uint64 {
+func roomMark(cells []any, owner model.Instance) uint64 {
 	var d decoder
 	if len(cells) != 2 || text(cells[0]) != owner.String() {
 		return 0
@@ -190,7 +190,7 @@ func roomMark(cells []any, owner presence.Instance) uint64 {
 }
 
 // peer reads a peer's row, which has its version, guest and owner.
-func (d *decoder) peer(row string) (owner presence.Instance, version uint64) {
+func (d *decoder) peer(row string) (owner model.Instance, version uint64) {
 	parts := strings.SplitN(row, " ", 3)
 	if len(parts) < 3 {
 		d.fail("row of a peer", row)

@@ -16,11 +16,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
 
-var someone = registry.Life{Instance: presence.Instance{Name: "n", Epoch: 7}, Boot: "b"}
+var someone = registry.Life{Instance: model.Instance{Name: "n", Epoch: 7}, Boot: "b"}
 
 // every is one of each command.
 var every = []registry.Command{
@@ -34,12 +35,12 @@ var every = []registry.Command{
 	registry.Renew{Token: "t"},
 	registry.Resign{Token: "t"},
 	registry.List{},
-	registry.Votes{Of: []presence.Instance{someone.Instance}},
+	registry.Votes{Of: []model.Instance{someone.Instance}},
 	registry.Sweep{},
 	registry.LookRooms{Rooms: []presence.RoomID{"r"}},
 	registry.ScanPeers{Room: "r"},
 	registry.ScanIndex{Instance: someone.Instance},
-	registry.Buried{Instances: []presence.Instance{someone.Instance}},
+	registry.Buried{Instances: []model.Instance{someone.Instance}},
 	registry.Claim{Token: "t", Instance: someone.Instance},
 	registry.Reap{Token: "t", Instance: someone.Instance, Items: []registry.Item{{Room: "r"}, {Room: "r", Peer: "p"}}},
 	registry.Mend{Token: "t", Instance: someone.Instance, Items: []registry.Item{{Room: "r"}, {Room: "r", Peer: "p"}}},

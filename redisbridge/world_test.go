@@ -21,11 +21,11 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/testkit/dnstest"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestMain(m *testing.M) {
@@ -227,7 +227,7 @@ func born(tb testing.TB, b *bridge, name string) registry.Life {
 	boot := registry.Boot(newStage()[5:])
 	r := must[registry.Done](tb, b, registry.Register{Name: name, Boot: boot, Addresses: registry.Addresses{Public: "http://" + name}})
 	require.Equal(tb, registry.OK, r.Code)
-	return registry.Life{Instance: presence.Instance{Name: name, Epoch: r.Epoch}, Boot: boot}
+	return registry.Life{Instance: model.Instance{Name: name, Epoch: r.Epoch}, Boot: boot}
 }
 
 func TestSmoke(t *testing.T) {

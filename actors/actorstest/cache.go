@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -19,19 +20,19 @@ type Cache struct {
 }
 
 type cached struct {
-	presence.Entry
+	model.Entry
 	until time.Time
 }
 
 // Get returns a user's entry, and whether there is one.
-func (c *Cache) Get(now time.Time, user presence.PublicID) (presence.Entry, bool) {
+func (c *Cache) Get(now time.Time, user presence.PublicID) (model.Entry, bool) {
 	e, ok := c.entries[user]
 	return e.Entry, ok && now.Before(e.until)
 }
 
 // Put writes an entry unless there is one of a later session, and returns what is
 // to be told to who wrote it; nil = nothing.
-func (c *Cache) Put(now time.Time, e presence.Entry) actors.Message {
+func (c *Cache) Put(now time.Time, e model.Entry) actors.Message {
 	if c.Away {
 		return nil
 	}
@@ -55,7 +56,7 @@ func (c *Cache) Lose(user presence.PublicID) { delete(c.entries, user) }
 // Flush drops all.
 func (c *Cache) Flush() { clear(c.entries) }
 
-func (c *Cache) remove(e *presence.Entry) {
+func (c *Cache) remove(e *model.Entry) {
 	if !c.Away && c.entries[e.User].Session == e.Session {
 		delete(c.entries, e.User)
 	}
@@ -78,7 +79,7 @@ func (c *Cache) locate(now time.Time, ids []presence.UserID, names []presence.Pu
 // cache applies a Cache or an Uncache. Writes of one user and its readings are
 // carried out in order, as those of one connection are.
 func (w *World) cache(from actors.Address, e *actors.Effect) {
-	entry := e.Value.(*presence.Entry)
+	entry := e.Value.(*model.Entry)
 	switch {
 	case w.Cache == nil:
 	case e.Kind == actors.Uncache:

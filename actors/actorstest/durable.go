@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/internal/actor/durable"
 	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/life/calls"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -74,7 +75,7 @@ func (w *World) Move(n actors.Name, overlap time.Duration) {
 	old.Node = homes[len(homes)-1]
 	w.homes[address] = append(homes, old.Node+1)
 	leave := func() {
-		w.homes[address] = slices.DeleteFunc(w.homes[address], func(n actors.Node) bool { return n == old.Node })
+		w.homes[address] = slices.DeleteFunc(w.homes[address], func(n mesh.Node) bool { return n == old.Node })
 	}
 	if overlap <= 0 {
 		leave()
@@ -129,11 +130,11 @@ func (w *World) childrenOf(parent actors.Address) (children []actors.Address) {
 
 // homesOf returns the nodes that take themselves for the owner of a durable actor, the newest last.
 // Each copy runs at the address with its node.
-func (w *World) homesOf(address actors.Address) []actors.Node {
+func (w *World) homesOf(address actors.Address) []mesh.Node {
 	if address.Node = 0; w.homes[address] != nil {
 		return w.homes[address]
 	}
-	return []actors.Node{0}
+	return []mesh.Node{0}
 }
 
 func (w *World) anyHome(address actors.Address) actors.Address {

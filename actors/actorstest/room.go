@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -24,7 +25,7 @@ type Room struct {
 	Refused func(error)
 
 	world     *World
-	room      presence.Room
+	room      model.Room
 	driver    *roomactor.Driver // nil once the room has ended
 	tenure, n uint64
 	stored    roomactor.Loaded
@@ -45,7 +46,7 @@ var (
 func NewRoom(newCore func(id uint64, now time.Time) actors.Core, now time.Time) *Room {
 	r := &Room{
 		world: NewWorld(1, now), members: []presence.PublicID{testOwner}, peers: map[presence.PublicID]*presence.Position{},
-		room: presence.Room{Key: 1, ID: "test", Kind: "test", Keep: true, Until: presence.Millis(now.UnixMilli()) + presence.LongestRoom},
+		room: model.Room{Key: 1, ID: "test", Kind: "test", Keep: true, Until: presence.Millis(now.UnixMilli()) + model.LongestRoom},
 	}
 	r.world.Watch = r.serve
 	r.world.Factory = func(to actors.Address, _ time.Time) actors.Core {

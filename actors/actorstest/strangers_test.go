@@ -17,6 +17,7 @@ import (
 	"github.com/kith-nearby/kith/actors/cell"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -25,7 +26,7 @@ type crowd struct {
 	t      *testing.T
 	w      *actorstest.World
 	rng    *rand.Rand
-	rules  *presence.Strangers
+	rules  *model.Strangers
 	middle geo.Point
 	people []*passer
 	rev    uint64
@@ -34,7 +35,7 @@ type crowd struct {
 type passer struct {
 	id      presence.UserID
 	at      geo.Point
-	meeting presence.Meeting
+	meeting model.Meeting
 	ghost   bool
 	friends []presence.UserID
 	blocks  map[presence.UserID]bool
@@ -43,7 +44,7 @@ type passer struct {
 }
 
 func newCrowd(t *testing.T, seed uint64) *crowd {
-	rules, err := presence.NewStrangers(2000, time.Minute, time.Hour, 3, 1000, make([]byte, presence.StrangerKeySize))
+	rules, err := model.NewStrangers(2000, time.Minute, time.Hour, 3, 1000, make([]byte, model.StrangerKeySize))
 	require.NoError(t, err)
 	c := &crowd{t: t, w: actorstest.NewWorld(seed, start), rules: rules}
 	c.rng = c.w.Rand
@@ -59,7 +60,7 @@ func newCrowd(t *testing.T, seed uint64) *crowd {
 		case actors.MirrorKind:
 			return cell.NewMirror(rules)
 		}
-		return user.New(&cfg, presence.UserID(to.ID), presence.Session(now.UnixMicro()))
+		return user.New(&cfg, presence.UserID(to.ID), model.Session(now.UnixMicro()))
 	}
 	c.w.Watch = func(_ actors.Address, e *actors.Effect) {
 		if m, ok := e.Message.(*actors.Appear); ok {
@@ -89,19 +90,19 @@ func (c *crowd) somewhere() geo.Point {
 // LoadFriends implements actorstest.Loader.
 func (c *crowd) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
 	p := c.people[id-1]
-	m := &actors.FriendsLoaded{Self: presence.PublicID(fmt.Sprint("p", id)), All: presence.Share{Mode: presence.Exact}, AllRev: c.rev, AsOf: c.rev, Meeting: p.meeting}
+	m := &actors.FriendsLoaded{Self: presence.PublicID(fmt.Sprint("p", id)), All: model.Share{Mode: presence.Exact}, AllRev: c.rev, AsOf: c.rev, Meeting: p.meeting}
 	if p.ghost {
 		m.All.Mode = presence.None
 	}
 	for _, f := range p.friends {
-		m.Friends = append(m.Friends, presence.Friendship{Friend: f, Mine: presence.Share{Mode: presence.Exact}})
+		m.Friends = append(m.Friends, model.Friendship{Friend: f, Mine: model.Share{Mode: presence.Exact}})
 	}
 	return m
 }
 
 // LoadFriend implements actorstest.Loader.
 func (c *crowd) LoadFriend(id, friend presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{Friendship: presence.Friendship{Friend: friend, Mine: presence.Share{Mode: presence.Exact}}, Friends: slices.Contains(c.people[id-1].friends, friend)}
+	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend, Mine: model.Share{Mode: presence.Exact}}, Friends: slices.Contains(c.people[id-1].friends, friend)}
 }
 
 func (c *crowd) permit(id presence.UserID, p *actors.Permitting) *actors.Permitted {
@@ -120,15 +121,15 @@ func (c *crowd) apart(a, b *passer) bool {
 
 // enter begins a session of p.
 func (c *crowd) enter(p *passer) {
-	c.w.Start(actors.User(p.id), &actors.Attach{Conn: presence.ConnID(p.id), Device: "phone"})
+	c.w.Start(actors.User(p.id), &actors.Attach{Conn: model.ConnID(p.id), Device: "phone"})
 	c.report(p)
 }
 
 func (c *crowd) report(p *passer) {
 	p.seq++
 	now := presence.Millis(c.w.Now.UnixMilli())
-	fix := presence.Fix{Seq: p.seq, TS: now, At: p.at, Accuracy: presence.Unset(), Speed: presence.Unset(), Heading: presence.Unset(), Battery: presence.Unset()}
-	c.w.Send(actors.User(p.id), user.NewReport(&presence.Batch{User: p.id, Device: "phone", Conn: presence.ConnID(p.id), Fixes: []presence.Fix{fix}, Received: presence.Micros(now * 1000)}))
+	fix := model.Fix{Seq: p.seq, TS: now, At: p.at, Accuracy: presence.Unset(), Speed: presence.Unset(), Heading: presence.Unset(), Battery: presence.Unset()}
+	c.w.Send(actors.User(p.id), user.NewReport(&model.Batch{User: p.id, Device: "phone", Conn: model.ConnID(p.id), Fixes: []model.Fix{fix}, Received: presence.Micros(now * 1000)}))
 }
 
 // happen has somebody do something, or something of the node end.
@@ -144,7 +145,7 @@ func (c *crowd) happen() {
 		}
 		c.w.Send(to, &actors.SeeStrangers{Meeting: p.meeting})
 	case 1, 2, 3, 4:
-		p.meeting = presence.Meeting{Until: presence.Millis(c.w.Now.Add(48 * time.Hour).UnixMilli()), Name: fmt.Sprint(c.rng.IntN(3))}
+		p.meeting = model.Meeting{Until: presence.Millis(c.w.Now.Add(48 * time.Hour).UnixMilli()), Name: fmt.Sprint(c.rng.IntN(3))}
 		c.w.Send(to, &actors.SeeStrangers{Meeting: p.meeting})
 	case 5:
 		p.at = c.somewhere()
@@ -155,7 +156,7 @@ func (c *crowd) happen() {
 		if p.ghost {
 			mode = presence.None
 		}
-		c.w.Send(to, &actors.ShareChanged{Share: presence.Share{Mode: mode}, Rev: c.rev})
+		c.w.Send(to, &actors.ShareChanged{Share: model.Share{Mode: mode}, Rev: c.rev})
 	case 7:
 		if other := c.people[c.rng.IntN(len(c.people))]; other != p && !slices.Contains(p.friends, other.id) {
 			p.blocks[other.id] = !p.blocks[other.id]
@@ -171,8 +172,8 @@ func (c *crowd) happen() {
 }
 
 // sees is whom the policy shows to p, by the told cells of all.
-func (c *crowd) sees(p *passer) map[presence.UserID]presence.Bucket {
-	all := map[presence.UserID]presence.Bucket{}
+func (c *crowd) sees(p *passer) map[presence.UserID]model.Bucket {
+	all := map[presence.UserID]model.Bucket{}
 	if p.meeting.Until == 0 || p.ghost {
 		return all
 	}
@@ -223,7 +224,7 @@ func TestC4_StrangersSeeWhomThePolicyShows(t *testing.T) {
 			}
 			for _, p := range c.people {
 				state := c.w.Ask(actors.User(p.id), func(ask actors.Ask) actors.Message { return &actors.Inspect{Ask: ask} }).(user.Snapshot)
-				is := map[presence.UserID]presence.Bucket{}
+				is := map[presence.UserID]model.Bucket{}
 				if state.Strangers != nil {
 					for _, s := range state.Strangers.Near {
 						is[s.User] = s.Bucket

@@ -19,6 +19,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -54,7 +56,7 @@ type World struct {
 	// Permit says from where a user may look at strangers.
 	Permit func(id presence.UserID, p *actors.Permitting) *actors.Permitted
 	// Consult does what a room wishes of the store; nil = there are no rooms.
-	Consult func(room presence.RoomKey, w *actors.RoomWish) *actors.Consulted
+	Consult func(room model.RoomKey, w *actors.RoomWish) *actors.Consulted
 	// Watch sees every effect as it is applied, in order.
 	Watch func(from actors.Address, e *actors.Effect)
 	// Cache is where those are found whom a Core knows by name. nil = there is none,
@@ -108,7 +110,7 @@ type World struct {
 	parents   map[actors.Address]actors.Address
 	questions map[actors.Ask]*question
 	started   map[actors.Address]*letter // by the current Step
-	homes     map[actors.Address][]actors.Node
+	homes     map[actors.Address][]mesh.Node
 	database  database
 }
 
@@ -122,7 +124,7 @@ func NewWorld(seed uint64, now time.Time) *World {
 		replies: map[actors.Ask]any{}, resyncs: map[actors.Address]bool{},
 		kinds: map[actors.Kind]*kind{}, seats: map[actors.Address]*seat{}, parents: map[actors.Address]actors.Address{},
 		questions: map[actors.Ask]*question{}, started: map[actors.Address]*letter{},
-		homes:    map[actors.Address][]actors.Node{},
+		homes:    map[actors.Address][]mesh.Node{},
 		database: database{rows: map[actors.Name]*row{}, erased: map[presence.PublicID]bool{}},
 	}
 }
@@ -405,7 +407,7 @@ func (w *World) apply(from actors.Address, e *actors.Effect) {
 	case actors.Start:
 		w.carry(from, w.route(from, e.To), w.letterOf(from, e))
 	case actors.Consult:
-		room, wish := presence.RoomKey(from.ID), e.Value.(*actors.RoomWish)
+		room, wish := model.RoomKey(from.ID), e.Value.(*actors.RoomWish)
 		w.answer(from, func() actors.Message { return w.Consult(room, wish) })
 	case actors.Send:
 		to := e.To

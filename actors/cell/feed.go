@@ -2,6 +2,7 @@ package cell
 
 import (
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -12,7 +13,7 @@ func (s *State) publish(out *actors.Outbox) {
 			continue
 		}
 		for _, p := range c.People {
-			out.Call(&presence.FeedPosition{
+			out.Call(&model.FeedPosition{
 				User: p.User, Name: s.rules.FeedID(p.User, s.tick).String(), Cell: s.id,
 				At: c.At, TS: s.rules.TickTime(s.tick), Precision: presence.Area, Seen: p.Seen,
 			})

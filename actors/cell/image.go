@@ -6,6 +6,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -13,7 +15,7 @@ import (
 type image struct {
 	cell    geo.Cell
 	pool    string
-	node    presence.Node   // where the cell's actor runs
+	node    mesh.Node       // where the cell's actor runs
 	life    presence.Millis // of that actor; 0 = the next answer must be full
 	since   int64           // up to which tick its crowds are known
 	asked   int64           // the tick at which it was asked last
@@ -31,7 +33,7 @@ type image struct {
 
 // answerID identifies an answer. A repeated question gets the same parts again.
 type answerID struct {
-	node    presence.Node
+	node    mesh.Node
 	life    presence.Millis
 	tick    int64
 	full    bool
@@ -67,7 +69,7 @@ func (c *image) take(now time.Time, m *actors.CrowdShown, side int) {
 		pieces = append(pieces, c.parts[i]...)
 	}
 	c.node, c.life, c.since, c.known, c.failure, c.parts = m.Node, m.Life, m.Tick, true, m.Failure, nil
-	if m.Life != 0 && cmp.Or(m.Side, presence.FineSide) != side {
+	if m.Life != 0 && cmp.Or(m.Side, model.FineSide) != side {
 		c.failure, c.crowds, pieces = actors.CauseSettings, nil, nil
 	}
 	if m.Full || m.Life == 0 {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -16,7 +17,7 @@ const patience = 2 * time.Second
 
 // Mirror is the Core that knows the cells for all users of a node.
 type Mirror struct {
-	rules *presence.Strangers
+	rules *model.Strangers
 	tick  int64
 	cells map[cellPool]*image // that somebody views
 	views map[square]*view    // by the privacy cell and pool from which users look
@@ -45,7 +46,7 @@ type view struct {
 var _ actors.Core = (*Mirror)(nil)
 
 // NewMirror returns the Core of a node's mirror.
-func NewMirror(rules *presence.Strangers) *Mirror {
+func NewMirror(rules *model.Strangers) *Mirror {
 	return &Mirror{rules: rules, tick: math.MinInt64, cells: map[cellPool]*image{}, views: map[square]*view{}}
 }
 

@@ -14,6 +14,8 @@ import (
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/cell"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -23,7 +25,7 @@ var rewrite = flag.Bool("rewrite", false, "write the actual output into testdata
 // each script begins as tick 100 is first shown. Squares 0 and 1 are two neighbouring
 // privacy cells. The other geohash cells around them are empty and answer at once.
 func TestScripts(t *testing.T) {
-	rules, err := presence.NewStrangers(2000, time.Minute, 24*time.Hour, 3, 50, make([]byte, presence.StrangerKeySize))
+	rules, err := model.NewStrangers(2000, time.Minute, 24*time.Hour, 3, 50, make([]byte, model.StrangerKeySize))
 	require.NoError(t, err)
 	first := presence.AreaGrid.Snap(geo.Point{Lat: 375e6, Lng: 127e7})
 	squares := []geo.Point{first, presence.AreaGrid.Snap(geo.Offset(first, 1000, 0))}
@@ -52,8 +54,8 @@ type script struct {
 }
 
 func (s *script) message(c actorstest.Command) actors.Message {
-	user, session := presence.UserID(c.Number("user")), presence.Session(c.Number("session"))
-	node, square, tick := presence.Node(c.Number("node")), s.squares[c.Number("square")], int64(c.Number("tick"))
+	user, session := presence.UserID(c.Number("user")), model.Session(c.Number("session"))
+	node, square, tick := mesh.Node(c.Number("node")), s.squares[c.Number("square")], int64(c.Number("tick"))
 	switch c.Verb {
 	case "appear":
 		return &actors.Appear{User: user, Node: node, Session: session, At: square}
@@ -64,7 +66,7 @@ func (s *script) message(c actorstest.Command) actors.Message {
 		m.With.Add(node)
 		return m
 	case "show":
-		m := &actors.ShowCrowd{Node: node, Cell: s.id, Since: int64(c.Number("since")), Asked: tick, Side: presence.FineSide, Pool: new("")}
+		m := &actors.ShowCrowd{Node: node, Cell: s.id, Since: int64(c.Number("since")), Asked: tick, Side: model.FineSide, Pool: new("")}
 		if m.Since != 0 {
 			m.Life = s.life
 		}

@@ -7,12 +7,14 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // State is the Core of one geohash cell.
 type State struct {
-	rules *presence.Strangers
+	rules *model.Strangers
 	id    geo.Cell
 	life  presence.Millis
 	tick  int64 // which is shown
@@ -52,9 +54,9 @@ type square struct {
 // occupant is an online user's latest announcement.
 type occupant struct {
 	actors.Attendee
-	session presence.Session
+	session model.Session
 	tick    int64 // of the announcement
-	node    presence.Node
+	node    mesh.Node
 	gone    bool
 	shown   bool // the user is in State.online
 }
@@ -62,7 +64,7 @@ type occupant struct {
 var _ actors.Core = (*State)(nil)
 
 // New returns the Core of a cell that begins now.
-func New(rules *presence.Strangers, id geo.Cell, now time.Time) *State {
+func New(rules *model.Strangers, id geo.Cell, now time.Time) *State {
 	at := presence.Millis(now.UnixMilli())
 	return &State{
 		rules: rules, id: id, life: at, tick: rules.TickAt(at),

@@ -12,20 +12,21 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/cell"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // storedCell is a cell with a store, and the test's answers to its reads.
 type storedCell struct {
 	*cell.State
-	rules *presence.Strangers
+	rules *model.Strangers
 	at    geo.Point
 	read  actors.Result
 	feed  int
 }
 
 func newStoredCell(t *testing.T) *storedCell {
-	rules, err := presence.NewStrangers(2000, time.Minute, time.Hour, 1, 50, make([]byte, presence.StrangerKeySize))
+	rules, err := model.NewStrangers(2000, time.Minute, time.Hour, 1, 50, make([]byte, model.StrangerKeySize))
 	require.NoError(t, err)
 	rules.Stored, rules.Feed = true, true
 	at := presence.AreaGrid.Snap(geo.Point{Lat: 375e6, Lng: 127e7})
@@ -41,7 +42,7 @@ func (c *storedCell) step(tick int64, m actors.Message) (users []presence.UserID
 		switch request := out.Effects[i].Value.(type) {
 		case *actors.ReadListed:
 			c.Step(now, &actors.Result{Request: request, Value: c.read.Value, Err: c.read.Err}, &out)
-		case *presence.FeedPosition:
+		case *model.FeedPosition:
 			c.feed++
 		}
 		if shown, ok := out.Effects[i].Message.(*actors.CrowdShown); ok {
@@ -62,13 +63,13 @@ func (c *storedCell) show(tick int64, side int) []presence.UserID {
 func TestC9_StoredPeopleAreConfirmedAtEachTick(t *testing.T) {
 	c := newStoredCell(t)
 	c.read.Value = &actors.Listed{People: []actors.Attendee{{User: 1, At: c.at}, {User: 2, At: c.at}}}
-	c.step(100, actors.NewAppear(1, presence.FineSide, actors.Attendee{User: 2, At: c.at}))
-	require.ElementsMatch(t, []presence.UserID{1, 2}, c.show(101, presence.FineSide))
+	c.step(100, actors.NewAppear(1, model.FineSide, actors.Attendee{User: 2, At: c.at}))
+	require.ElementsMatch(t, []presence.UserID{1, 2}, c.show(101, model.FineSide))
 	c.read.Err = errors.New("the database is down")
-	require.Equal(t, []presence.UserID{2}, c.show(102, presence.FineSide))
-	c.step(102, actors.NewAppear(1, presence.FineSide, actors.Attendee{User: 2, At: c.at}))
+	require.Equal(t, []presence.UserID{2}, c.show(102, model.FineSide))
+	c.step(102, actors.NewAppear(1, model.FineSide, actors.Attendee{User: 2, At: c.at}))
 	c.read = actors.Result{Value: &actors.Listed{Mixed: true}}
-	require.Empty(t, c.show(103, presence.FineSide))
+	require.Empty(t, c.show(103, model.FineSide))
 }
 
 // A cell can move while users announce themselves, so that some of them reach the old one.
@@ -77,8 +78,8 @@ func TestC9_ACellThatBeginsAmongTheAnnouncementsReadsWhoWasOnline(t *testing.T) 
 		c, out := newStoredCell(t), new(actors.Outbox)
 		began := time.UnixMilli(int64(c.rules.TickTime(101) - before))
 		c.State = cell.New(c.rules, c.rules.Cells.At(c.at), began)
-		c.Step(began, actors.NewAppear(1, presence.FineSide, actors.Attendee{User: 2, At: c.at}), out)
-		c.Step(time.UnixMilli(int64(c.rules.TickTime(tick))), &actors.ShowCrowd{Asked: tick, Side: presence.FineSide}, out)
+		c.Step(began, actors.NewAppear(1, model.FineSide, actors.Attendee{User: 2, At: c.at}), out)
+		c.Step(time.UnixMilli(int64(c.rules.TickTime(tick))), &actors.ShowCrowd{Asked: tick, Side: model.FineSide}, out)
 		for _, effect := range out.Effects {
 			if read, ok := effect.Value.(*actors.ReadListed); ok {
 				return read.Online
@@ -97,15 +98,15 @@ func TestC9_ACellThatBeginsAmongTheAnnouncementsReadsWhoWasOnline(t *testing.T) 
 func TestC10_PoolsReachNoOtherViewerAndNoFeed(t *testing.T) {
 	c := newStoredCell(t)
 	c.read.Value = &actors.Listed{}
-	member := actors.NewAppear(1, presence.FineSide, actors.Attendee{User: 1, At: c.at, Name: "Kim", Pool: "fair"})
-	require.Equal(t, &actors.Appear{Session: 1, Guarded: member.Guarded, Side: presence.FineSide}, member, "release 0.5 reads the other fields")
+	member := actors.NewAppear(1, model.FineSide, actors.Attendee{User: 1, At: c.at, Name: "Kim", Pool: "fair"})
+	require.Equal(t, &actors.Appear{Session: 1, Guarded: member.Guarded, Side: model.FineSide}, member, "release 0.5 reads the other fields")
 	c.step(100, member)
-	c.step(100, actors.NewAppear(1, presence.FineSide, actors.Attendee{User: 2, At: c.at}))
-	c.step(100, actors.NewAppear(1, presence.WideSide, actors.Attendee{User: 3, At: c.at}))
-	require.Equal(t, []presence.UserID{2}, c.show(101, presence.FineSide))
-	require.Equal(t, []presence.UserID{1}, c.step(101, &actors.ShowCrowd{Asked: 101, Side: presence.FineSide, Pool: new("fair")}))
-	require.Equal(t, []presence.UserID{2}, c.step(101, &actors.ShowCrowd{Asked: 101, Side: presence.FineSide, Pool: new("")}))
-	require.Empty(t, c.show(101, presence.WideSide))
+	c.step(100, actors.NewAppear(1, model.FineSide, actors.Attendee{User: 2, At: c.at}))
+	c.step(100, actors.NewAppear(1, model.WideSide, actors.Attendee{User: 3, At: c.at}))
+	require.Equal(t, []presence.UserID{2}, c.show(101, model.FineSide))
+	require.Equal(t, []presence.UserID{1}, c.step(101, &actors.ShowCrowd{Asked: 101, Side: model.FineSide, Pool: new("fair")}))
+	require.Equal(t, []presence.UserID{2}, c.step(101, &actors.ShowCrowd{Asked: 101, Side: model.FineSide, Pool: new("")}))
+	require.Empty(t, c.show(101, model.WideSide))
 	require.Equal(t, 1, c.feed)
 }
 
@@ -123,7 +124,7 @@ func TestCell_APersonWhoLingersTakesLessThanAKilobyte(t *testing.T) {
 		listed.People = append(listed.People, actors.Attendee{User: presence.UserID(i + 1), At: c.at, Name: strings.Repeat("é", 64)})
 	}
 	c.read.Value = listed
-	require.Len(t, c.show(100, presence.FineSide), people)
+	require.Len(t, c.show(100, model.FineSide), people)
 	c.read.Value = nil
 	require.Less(t, (heap()-before)/people, int64(1000))
 	runtime.KeepAlive(c)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // Errors of Ask, Post and Admit, and of actors.Undelivered and actors.Request.
@@ -51,9 +52,9 @@ const fullActors = 16
 
 type question struct {
 	ask     actors.Ask
-	reply   chan reply  // room for one; nil if an actor or another node asks
-	attempt *attempt    // of that actor
-	asker   actors.Node // that node
+	reply   chan reply // room for one; nil if an actor or another node asks
+	attempt *attempt   // of that actor
+	asker   mesh.Node  // that node
 	at      actors.Address
 	place   int // in asks.at, plus one; 0 = the actor does not have it
 }

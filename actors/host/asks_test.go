@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 func TestH8_AskAnotherNode(t *testing.T) {
@@ -46,8 +46,8 @@ func TestH8_AskAnotherNode(t *testing.T) {
 		a.Start(there, nothing())
 		for range 2 { // the node dies during the first question, and is dead before the second
 			_, err = ask(func(actors.Ask, *actors.Outbox) {
-				a.SetLiveNodes(presence.Nodes{})
-				b.SetLiveNodes(presence.Nodes{})
+				a.SetLiveNodes(mesh.Nodes{})
+				b.SetLiveNodes(mesh.Nodes{})
 			})
 			require.ErrorIs(t, err, ErrNoConnection)
 		}

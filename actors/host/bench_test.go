@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -26,7 +27,7 @@ const (
 // told: as little as an actor can do.
 type fanCore struct {
 	friends []uint32
-	told    presence.Version
+	told    model.Version
 }
 
 func (c *fanCore) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
@@ -90,7 +91,7 @@ func benchActorPerUser(b *testing.B) {
 	var delivered atomic.Int64
 	for id := range pids {
 		friends := friendsOf(r)
-		var sum presence.Version
+		var sum model.Version
 		pids[id] = system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
 			switch m := c.Message().(type) {
 			case *actors.Told:

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -243,21 +244,21 @@ func TestCommandNames(t *testing.T) {
 // livePorts keeps what reaches the ports of liveness.
 type livePorts struct{ fakePorts }
 
-func (p *livePorts) Cache(id presence.UserID, e *presence.Entry) {
+func (p *livePorts) Cache(id presence.UserID, e *model.Entry) {
 	p.add(fmt.Sprintf("cache %d %s", id, e.User))
 }
 
-func (p *livePorts) Uncache(id presence.UserID, e *presence.Entry) {
+func (p *livePorts) Uncache(id presence.UserID, e *model.Entry) {
 	p.add(fmt.Sprintf("uncache %d %s", id, e.User))
 }
 func (p *livePorts) Stand(s *registry.Standing) { p.add(fmt.Sprintf("stand %v", s.Phase)) }
 
 func TestH2_EffectsOfLivenessInOrder(t *testing.T) {
 	all := do(func(_ *toyCore, _ time.Time, out *actors.Outbox) {
-		out.Cache(&presence.Entry{User: "ann"})
+		out.Cache(&model.Entry{User: "ann"})
 		out.Stand(&registry.Standing{Phase: registry.Paused})
-		out.Close(4, presence.Moved)
-		out.Uncache(&presence.Entry{User: "ann"})
+		out.Close(4, model.Moved)
+		out.Uncache(&model.Entry{User: "ann"})
 		out.Stop()
 	})
 	for _, to := range []actors.Address{user(7), toyAddress(7)} {
@@ -269,7 +270,7 @@ func TestH2_EffectsOfLivenessInOrder(t *testing.T) {
 			defer closeHost(t, h)
 			h.Start(to, all)
 			synctest.Wait()
-			require.Equal(t, []any{"cache 7 ann", "stand paused", ended{4, presence.Moved}, "uncache 7 ann"}, ports.seen())
+			require.Equal(t, []any{"cache 7 ann", "stand paused", ended{4, model.Moved}, "uncache 7 ann"}, ports.seen())
 			require.Zero(t, h.droppedFor(noPort))
 		})
 		synctest.Test(t, func(t *testing.T) {
@@ -277,7 +278,7 @@ func TestH2_EffectsOfLivenessInOrder(t *testing.T) {
 			h := newHost(t, testConfig(), ports, map[actors.Kind]Factory{to.Kind: scripted(nil)})
 			h.Start(to, all)
 			synctest.Wait()
-			require.Equal(t, []any{ended{4, presence.Moved}}, ports.seen())
+			require.Equal(t, []any{ended{4, model.Moved}}, ports.seen())
 			require.Equal(t, 3, h.droppedFor(noPort))
 		})
 	}

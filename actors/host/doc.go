@@ -43,7 +43,7 @@
 //	H6  An actor has at most one Timer. Its Tick comes at or after its time,
 //	    once; a new Timer replaces it, and the end of the actor cancels it.
 //	H7  A panic in a Core ends that actor only. Its connections are closed with
-//	    presence.Internal. What is logged names functions, never contents.
+//	    model.Internal. What is logged names functions, never contents.
 //	H8  Every Ask ends: by the reply, or with an error at once if there is no
 //	    actor, when the actor ends, when the caller's context does, or at Close.
 //	    Nothing is kept of it, on either node. A lost link ends it with ErrNoConnection.

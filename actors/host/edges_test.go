@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -364,7 +365,7 @@ func closeOverQuestions(t *testing.T, ask actors.Message, stubborn bool) {
 	}
 	synctest.Wait()
 	require.EqualValues(t, 2, asked.Load())
-	h.Start(user(1), do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { out.Close(1, presence.Replaced) }))
+	h.Start(user(1), do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { out.Close(1, model.Replaced) }))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	began := time.Now()
@@ -459,7 +460,7 @@ func TestH14_EveryCounterIsAMetric(t *testing.T) {
 	require.Equal(t, 3, names["kith_shard_queue"])
 	require.Equal(t, 6, names["kith_fixes_total"])
 	require.Equal(t, 2, names["kith_deliveries_total"])
-	require.Equal(t, len(presence.Reasons()), names["kith_gone_total"])
+	require.Equal(t, len(model.Reasons()), names["kith_gone_total"])
 	for _, name := range []string{"kith_near_total", "kith_messages_dropped_total", "kith_turn_messages", "kith_loads_queued", "kith_asks_pending", "kith_timers"} {
 		require.Contains(t, names, name)
 	}

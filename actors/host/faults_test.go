@@ -14,15 +14,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // connectedCore has connections, and breaks on everything but a Resync.
 type connectedCore struct {
-	connections func() []presence.ConnID
+	connections func() []model.ConnID
 }
 
-func (c *connectedCore) Connections() []presence.ConnID { return c.connections() }
+func (c *connectedCore) Connections() []model.ConnID { return c.connections() }
 
 func (c *connectedCore) Step(_ time.Time, m actors.Message, _ *actors.Outbox) {
 	if _, ok := m.(*actors.Resync); !ok {
@@ -50,7 +50,7 @@ func noisy(t *testing.T, factory Factory, f func(h *Host, ports *fakePorts, text
 func TestH7_ConnectionsAreClosed(t *testing.T) {
 	for _, to := range []actors.Address{user(3), toyAddress(3)} {
 		factory := func(uint64, time.Time) actors.Core {
-			return &connectedCore{func() []presence.ConnID { return []presence.ConnID{5, 6} }}
+			return &connectedCore{func() []model.ConnID { return []model.ConnID{5, 6} }}
 		}
 		noisy(t, factory, func(h *Host, ports *fakePorts, text func() string) {
 			h.Start(to, resync)
@@ -58,7 +58,7 @@ func TestH7_ConnectionsAreClosed(t *testing.T) {
 			require.Contains(t, text(), "connectedCore).Step:")
 			require.NotContains(t, text(), "secret")
 			require.Contains(t, text(), "type=string")
-			require.Equal(t, []any{ended{5, presence.Internal}, ended{6, presence.Internal}}, ports.seen())
+			require.Equal(t, []any{ended{5, model.Internal}, ended{6, model.Internal}}, ports.seen())
 		})
 	}
 }
@@ -68,9 +68,9 @@ func TestH7_ConnectionsAreClosed(t *testing.T) {
 func TestH7_AttachThatBreaks(t *testing.T) {
 	broken := map[string]Factory{
 		"factory": func(uint64, time.Time) actors.Core { panic("secret") },
-		"step":    func(uint64, time.Time) actors.Core { return &connectedCore{func() []presence.ConnID { return nil }} },
+		"step":    func(uint64, time.Time) actors.Core { return &connectedCore{func() []model.ConnID { return nil }} },
 		"both": func(uint64, time.Time) actors.Core {
-			return &connectedCore{func() []presence.ConnID { panic("secret") }}
+			return &connectedCore{func() []model.ConnID { panic("secret") }}
 		},
 	}
 	for name, factory := range broken {
@@ -79,7 +79,7 @@ func TestH7_AttachThatBreaks(t *testing.T) {
 				h.Start(user(1), &actors.Attach{Conn: 77})
 				h.Start(toyAddress(1), &actors.Attach{Conn: 78})
 				require.NotContains(t, text(), "secret")
-				require.ElementsMatch(t, []any{ended{77, presence.Internal}, ended{78, presence.Internal}}, ports.seen())
+				require.ElementsMatch(t, []any{ended{77, model.Internal}, ended{78, model.Internal}}, ports.seen())
 				require.Zero(t, h.Users()+h.Count(toyKind))
 			})
 		})
@@ -88,7 +88,7 @@ func TestH7_AttachThatBreaks(t *testing.T) {
 
 func TestH7_LogIsBounded(t *testing.T) {
 	factory := func(uint64, time.Time) actors.Core {
-		return &connectedCore{func() []presence.ConnID { return nil }}
+		return &connectedCore{func() []model.ConnID { return nil }}
 	}
 	noisy(t, factory, func(h *Host, _ *fakePorts, text func() string) {
 		for id := range uint64(1000) {
@@ -121,7 +121,7 @@ func TestH7_PortThatBreaks(t *testing.T) {
 
 type breaking struct{ Clients }
 
-func (breaking) Push(presence.ConnID, *presence.Change) { panic("port") }
+func (breaking) Push(model.ConnID, *model.Change) { panic("port") }
 
 // TestH7_MailboxSurvivesTheHost: even a fault of the host itself in a turn does
 // not stop a shard.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // Mover is a Placer whose actors change nodes. A starting message that it refuses follows its actor.
@@ -36,7 +37,7 @@ type detours struct {
 type detour struct {
 	id      uint64
 	tracked *actors.Tracked
-	owner   actors.Node // when it began to wait
+	owner   mesh.Node // when it began to wait
 	since   time.Time
 }
 
@@ -101,7 +102,7 @@ func (h *Host) retryDetours(k *kind, closing bool) {
 	}
 }
 
-func (h *Host) passOn(k *kind, d detour, owner actors.Node) {
+func (h *Host) passOn(k *kind, d detour, owner mesh.Node) {
 	next := *d.tracked
 	if owner == 0 || next.Hops >= maxHops {
 		h.fail(k.address(d.id), &control{Message: d.tracked}, noFactory)

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -84,20 +85,20 @@ type fakePorts struct {
 
 type (
 	welcomed struct {
-		conn presence.ConnID
-		w    *presence.Welcome
+		conn model.ConnID
+		w    *model.Welcome
 	}
 	pushed struct {
-		conn presence.ConnID
-		c    *presence.Change
+		conn model.ConnID
+		c    *model.Change
 	}
 	notified struct {
-		conn presence.ConnID
-		n    presence.Notice
+		conn model.ConnID
+		n    model.Notice
 	}
 	ended struct {
-		conn presence.ConnID
-		code presence.CloseCode
+		conn model.ConnID
+		code model.CloseCode
 	}
 )
 
@@ -113,10 +114,10 @@ func (p *fakePorts) seen() []any {
 	return append([]any(nil), p.events...)
 }
 
-func (p *fakePorts) Welcome(c presence.ConnID, w *presence.Welcome) { p.add(welcomed{c, w}) }
-func (p *fakePorts) Push(c presence.ConnID, ch *presence.Change)    { p.add(pushed{c, ch}) }
-func (p *fakePorts) Notify(c presence.ConnID, n presence.Notice)    { p.add(notified{c, n}) }
-func (p *fakePorts) Close(c presence.ConnID, k presence.CloseCode)  { p.add(ended{c, k}) }
+func (p *fakePorts) Welcome(c model.ConnID, w *model.Welcome) { p.add(welcomed{c, w}) }
+func (p *fakePorts) Push(c model.ConnID, ch *model.Change)    { p.add(pushed{c, ch}) }
+func (p *fakePorts) Notify(c model.ConnID, n model.Notice)    { p.add(notified{c, n}) }
+func (p *fakePorts) Close(c model.ConnID, k model.CloseCode)  { p.add(ended{c, k}) }
 
 func (p *fakePorts) LoadFriends(ctx context.Context, id presence.UserID) *actors.FriendsLoaded {
 	if p.load != nil {
@@ -126,7 +127,7 @@ func (p *fakePorts) LoadFriends(ctx context.Context, id presence.UserID) *actors
 }
 
 func (p *fakePorts) LoadFriend(_ context.Context, _, friend presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{Friendship: presence.Friendship{Friend: friend}, Friends: true}
+	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend}, Friends: true}
 }
 
 func (p *fakePorts) Permit(_ context.Context, _ presence.UserID, asked *actors.Permitting) *actors.Permitted {
@@ -239,14 +240,14 @@ func TestH1_OnlyStartStarts(t *testing.T) {
 
 func TestH2_EffectsInOrder(t *testing.T) {
 	both(t, func(t *testing.T, h *Host, ports *fakePorts, to actors.Address) {
-		welcome, change := &presence.Welcome{}, &presence.Change{}
-		notice := presence.Notice{Kind: presence.Accepted, User: "a"}
+		welcome, change := &model.Welcome{}, &model.Change{}
+		notice := model.Notice{Kind: model.Accepted, User: "a"}
 		h.Start(to, do(func(_ *toyCore, _ time.Time, out *actors.Outbox) {
 			out.Welcome(1, welcome)
 			out.Push(1, change)
 			out.Notify(2, notice)
 			out.Push(1, change)
-			out.Close(1, presence.Replaced)
+			out.Close(1, model.Replaced)
 			out.Stop()
 		}))
 		synctest.Wait()
@@ -255,7 +256,7 @@ func TestH2_EffectsInOrder(t *testing.T) {
 			pushed{1, change},
 			notified{2, notice},
 			pushed{1, change},
-			ended{1, presence.Replaced},
+			ended{1, model.Replaced},
 		}, ports.seen())
 		require.Zero(t, h.Count(to.Kind))
 	})
@@ -321,12 +322,12 @@ func TestH7_PanicEndsOneActor(t *testing.T) {
 		h.Start(other, count)
 		h.Start(to, do(func(_ *toyCore, now time.Time, out *actors.Outbox) {
 			out.Timer(now.Add(time.Second))
-			out.Push(9, &presence.Change{})
+			out.Push(9, &model.Change{})
 		}))
 		synctest.Wait()
 		require.Len(t, ports.seen(), 1)
 		h.Send(to, do(func(_ *toyCore, _ time.Time, out *actors.Outbox) {
-			out.Push(9, &presence.Change{})
+			out.Push(9, &model.Change{})
 			panic(errors.New("secret 52.5"))
 		}))
 		h.Send(to, count)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -65,7 +66,7 @@ func TestH9_LoadsAreAnswered(t *testing.T) {
 		h.Start(to, loadFriends())
 		require.Equal(t, []actors.Message{&actors.FriendsLoaded{Self: "self"}}, heard())
 		h.Send(to, do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { out.LoadFriend(12) }))
-		require.Equal(t, &actors.FriendLoaded{Friendship: presence.Friendship{Friend: 12}, Friends: true}, heard()[1])
+		require.Equal(t, &actors.FriendLoaded{Friendship: model.Friendship{Friend: 12}, Friends: true}, heard()[1])
 	})
 }
 

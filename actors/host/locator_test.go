@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -203,7 +204,7 @@ func TestH10_LocatorSaysWhere(t *testing.T) {
 		var l listeners
 		ports := &fakePorts{}
 		there := &locator{do: func() *actors.Located {
-			return &actors.Located{Online: []presence.UserID{7, 8, 5}, Nodes: []presence.Node{3, 4, 200}}
+			return &actors.Located{Online: []presence.UserID{7, 8, 5}, Nodes: []mesh.Node{3, 4, 200}}
 		}}
 		h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Locator: there}, l.factories(), nil, nil)
 		require.NoError(t, err)
@@ -213,7 +214,7 @@ func TestH10_LocatorSaysWhere(t *testing.T) {
 		asked := []presence.UserID{5, 8, 6, 7}
 		h.Start(user(1), do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { out.Locate(asked) }))
 		require.Equal(t, []actors.Message{&actors.Located{
-			Asked: asked, Online: []presence.UserID{5, 8, 7}, Nodes: []presence.Node{200, 0, 3},
+			Asked: asked, Online: []presence.UserID{5, 8, 7}, Nodes: []mesh.Node{200, 0, 3},
 		}}, l.heard(actors.UserKind))
 	})
 }

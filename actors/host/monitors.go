@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // monitors holds both ends of the monitors that involve this node. Each end is changed in
@@ -12,9 +13,9 @@ import (
 type monitors struct {
 	mu       sync.Mutex
 	lastRef  uint64
-	targets  edges         // by local watcher
-	watchers edges         // by local target
-	live     *actors.Nodes // nil = not known, so every node counts as live
+	targets  edges       // by local watcher
+	watchers edges       // by local target
+	live     *mesh.Nodes // nil = not known, so every node counts as live
 }
 
 // edges maps a local actor to its counterparts, each with the monitor's Ref.
@@ -123,11 +124,11 @@ func (h *Host) targetLocked(watcher, given actors.Address) actors.Address {
 	return h.place(given)
 }
 
-func (m *monitors) dead(node actors.Node) bool {
+func (m *monitors) dead(node mesh.Node) bool {
 	return node != 0 && m.live != nil && !m.live.Has(node)
 }
 
-func (m *monitors) unreachable(node actors.Node) bool {
+func (m *monitors) unreachable(node mesh.Node) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.dead(node)
@@ -179,23 +180,23 @@ func (m *monitors) exited(who actors.Address, why actors.ExitReason, moved bool)
 
 // SetLiveNodes names the other nodes that are alive. Present and future monitors of actors
 // on any other node end with actors.NoConnection, and questions with ErrNoConnection.
-func (h *Host) SetLiveNodes(live actors.Nodes) {
+func (h *Host) SetLiveNodes(live mesh.Nodes) {
 	h.monitors.mu.Lock()
 	h.monitors.live = &live
 	h.monitors.mu.Unlock()
 	h.sendSignals(h.monitors.sever(0)...)
-	h.severAsks(func(node actors.Node) bool { return !live.Has(node) })
+	h.severAsks(func(node mesh.Node) bool { return !live.Has(node) })
 }
 
 // LinkLost reports that messages to or from a node may have been lost. All monitors
 // between the two nodes end with actors.NoConnection, and all questions with ErrNoConnection.
-func (h *Host) LinkLost(node actors.Node) {
+func (h *Host) LinkLost(node mesh.Node) {
 	h.sendSignals(h.monitors.sever(node)...)
-	h.severAsks(func(other actors.Node) bool { return other == node })
+	h.severAsks(func(other mesh.Node) bool { return other == node })
 }
 
 // sever ends the monitors that involve a dead node, or the node lost unless that is 0.
-func (m *monitors) sever(lost actors.Node) (signals []actors.Delivery) {
+func (m *monitors) sever(lost mesh.Node) (signals []actors.Delivery) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	cut := func(a actors.Address) bool { return a.Node != 0 && a.Node == lost || m.dead(a.Node) }

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // wire joins two hosts, each of which knows the other as node 1. Like the courier, it
@@ -63,7 +63,7 @@ func TestH21_OneDownWithTheReason(t *testing.T) {
 		a, b := twoHosts(t, spec)
 		watcher := toyAddress(100)
 		for id := range uint64(12) { // in the watcher's shard and in others, here and there
-			target := actors.Address{Kind: toyKind, ID: id, Node: presence.Node(id % 2)}
+			target := actors.Address{Kind: toyKind, ID: id, Node: mesh.Node(id % 2)}
 			then := func(f func(out *actors.Outbox)) {
 				a.Start(watcher, startAndMonitor(target))
 				a.Send(watcher, effects(f))
@@ -102,7 +102,7 @@ func TestH21_NodeOrLinkFails(t *testing.T) {
 		for _, fail := range []func(){
 			func() { b.LinkLost(1) },
 			func() { a.LinkLost(1); b.LinkLost(1) },
-			func() { a.SetLiveNodes(presence.Nodes{}); b.SetLiveNodes(presence.Nodes{}) },
+			func() { a.SetLiveNodes(mesh.Nodes{}); b.SetLiveNodes(mesh.Nodes{}) },
 		} {
 			a.Start(toyAddress(1), startAndMonitor(target))
 			require.Empty(t, a.after(0))

@@ -5,16 +5,18 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Clients is where effects on client connections go. Its methods never block
 // and may be called for connections that are gone.
 type Clients interface {
-	Welcome(conn presence.ConnID, w *presence.Welcome)
-	Push(conn presence.ConnID, c *presence.Change)
-	Notify(conn presence.ConnID, n presence.Notice)
-	Close(conn presence.ConnID, code presence.CloseCode)
+	Welcome(conn model.ConnID, w *model.Welcome)
+	Push(conn model.ConnID, c *model.Change)
+	Notify(conn model.ConnID, n model.Notice)
+	Close(conn model.ConnID, code model.CloseCode)
 }
 
 // Loader reads friendships, keeps Places, and says who may look at strangers. The host calls it on its own bounded workers, so it
@@ -45,13 +47,13 @@ type Remote interface {
 
 // Placer names the node of each actor of a kind, so that Cores need not know it. It never blocks.
 type Placer interface {
-	Owner(id uint64) presence.Node
+	Owner(id uint64) mesh.Node
 }
 
 // Publisher takes the transitions of views for other services, those of one user in
 // order. It never blocks, and what it cannot take it counts.
 type Publisher interface {
-	Publish(t *presence.Transition)
+	Publish(t *model.Transition)
 }
 
 // Ports is all that the host needs of the rest of the node.
@@ -88,7 +90,7 @@ type Fencer interface {
 // Connected is a Core that says which client connections it has, so that they
 // can be closed when it panics.
 type Connected interface {
-	Connections() []presence.ConnID
+	Connections() []model.ConnID
 }
 
 // Factory makes the Core of an actor that starts now.
@@ -103,11 +105,11 @@ func (h *Host) connectPorts() {
 	h.effects[actors.Close] = func(_ origin, e *actors.Effect) { p.Clients.Close(e.Conn, e.Code) }
 	h.effects[actors.Publish] = func(_ origin, e *actors.Effect) {
 		if p.Publisher != nil {
-			p.Publisher.Publish(e.Value.(*presence.Transition))
+			p.Publisher.Publish(e.Value.(*model.Transition))
 		}
 	}
 	if p.Teller != nil {
-		h.effects[actors.Tell] = func(_ origin, e *actors.Effect) { p.Teller.Tell(e.Conn, e.Value.(*presence.RoomNews)) }
+		h.effects[actors.Tell] = func(_ origin, e *actors.Effect) { p.Teller.Tell(e.Conn, e.Value.(*model.RoomNews)) }
 	}
 	h.effects[actors.Locate] = h.locate
 	h.connectStore()
@@ -117,19 +119,19 @@ func (h *Host) connectPorts() {
 // refuseAttach closes the connection of an Attach that no Core has recorded.
 func (h *Host) refuseAttach(who actors.Address, m actors.Message) {
 	if a, ok := m.(*actors.Attach); ok {
-		h.closeConnections(who, func() []presence.ConnID { return []presence.ConnID{a.Conn} })
+		h.closeConnections(who, func() []model.ConnID { return []model.ConnID{a.Conn} })
 	}
 }
 
 // closeConnections ends client connections; what a broken Core or a port does
 // meanwhile must not spread.
-func (h *Host) closeConnections(who actors.Address, of func() []presence.ConnID) {
+func (h *Host) closeConnections(who actors.Address, of func() []model.ConnID) {
 	defer func() {
 		if v := recover(); v != nil {
 			h.faults.report(v, "close", who)
 		}
 	}()
 	for _, conn := range of() {
-		h.ports.Clients.Close(conn, presence.Internal)
+		h.ports.Clients.Close(conn, model.Internal)
 	}
 }

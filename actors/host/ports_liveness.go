@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -25,8 +26,8 @@ type Commander interface {
 // writes, in a copy: entries are immutable. Calls for one user are carried out in
 // order, and before a Locate for that user which comes after them.
 type Cacher interface {
-	Cache(user presence.UserID, e *presence.Entry)
-	Uncache(user presence.UserID, e *presence.Entry)
+	Cache(user presence.UserID, e *model.Entry)
+	Uncache(user presence.UserID, e *model.Entry)
 }
 
 // Stander is told how the instance stands. It never blocks.
@@ -43,9 +44,9 @@ func (h *Host) connectLiveness() {
 		h.metrics.commandFailures.WithLabelValues(commandName(c))
 	}
 	if cacher := h.ports.Cacher; cacher != nil {
-		h.effects[actors.Cache] = func(from origin, e *actors.Effect) { cacher.Cache(presence.UserID(from.ID), e.Value.(*presence.Entry)) }
+		h.effects[actors.Cache] = func(from origin, e *actors.Effect) { cacher.Cache(presence.UserID(from.ID), e.Value.(*model.Entry)) }
 		h.effects[actors.Uncache] = func(from origin, e *actors.Effect) {
-			cacher.Uncache(presence.UserID(from.ID), e.Value.(*presence.Entry))
+			cacher.Uncache(presence.UserID(from.ID), e.Value.(*model.Entry))
 		}
 	}
 	if stander := h.ports.Stander; stander != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -25,7 +26,7 @@ type lookup struct {
 	asked  []presence.UserID
 	names  []presence.PublicID // in the order of asked; nil = not known
 	online []bool              // by place in asked; each is written by one shard only
-	nodes  []presence.Node     // likewise, where they are; nil = all here
+	nodes  []mesh.Node         // likewise, where they are; nil = all here
 	left   atomic.Int32
 	until  time.Time // when it is answered at the latest
 }
@@ -110,7 +111,7 @@ func (l *lookup) join(beyond *actors.Located) *actors.Located {
 	if beyond == nil || beyond.Err != nil {
 		beyond = &actors.Located{Partial: true}
 	}
-	there := make(map[presence.UserID]presence.Node, len(beyond.Online))
+	there := make(map[presence.UserID]mesh.Node, len(beyond.Online))
 	for i, id := range beyond.Online {
 		there[id] = 0
 		if beyond.Nodes != nil {
@@ -118,7 +119,7 @@ func (l *lookup) join(beyond *actors.Located) *actors.Located {
 		}
 	}
 	if beyond.Nodes != nil {
-		l.nodes = make([]presence.Node, len(l.asked))
+		l.nodes = make([]mesh.Node, len(l.asked))
 	}
 	for i, id := range l.asked {
 		node, found := there[id]

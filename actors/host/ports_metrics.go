@@ -2,7 +2,7 @@ package host
 
 import (
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // counted says as which metric a counter of Cores appears.
@@ -32,7 +32,7 @@ func countedMetrics() map[actors.Counter]counted {
 		actors.RoomWaitingFull: {name: "room_waiting_full_total", help: "Messages to rooms refused because too many were waiting for the store."},
 		actors.Unhandled:       {name: "messages_unhandled_total", help: "Messages of a type that the receiving Core does not handle."},
 	}
-	for _, r := range presence.Reasons() {
+	for _, r := range model.Reasons() {
 		all[actors.GoneFor(r)] = counted{"gone_total", "Friends who left a view, by reason.", "reason", r.String()}
 	}
 	return all

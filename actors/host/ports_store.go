@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -26,7 +27,7 @@ func (h *Host) connectStore() {
 			h.metrics.readOne.Inc()
 			return loader.LoadFriend(ctx, presence.UserID(from.ID), friend)
 		}, func(err error) actors.Message {
-			return &actors.FriendLoaded{Friendship: presence.Friendship{Friend: friend}, Err: err}
+			return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend}, Err: err}
 		})
 	}
 	h.effects[actors.Remember] = func(from origin, e *actors.Effect) {
@@ -47,7 +48,7 @@ func (h *Host) connectStore() {
 			if counsel == nil {
 				return nil
 			}
-			return counsel.Consult(ctx, presence.RoomKey(from.ID), wish)
+			return counsel.Consult(ctx, model.RoomKey(from.ID), wish)
 		}, func(err error) actors.Message { return &actors.Consulted{Wish: wish, Err: err} })
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // remote notes what it is sent, each time.
@@ -49,7 +49,7 @@ func TestH18_WhatIsForOtherNodes(t *testing.T) {
 // oddCells places the cells with odd ids at node 3.
 type oddCells struct{}
 
-func (oddCells) Owner(cell uint64) presence.Node { return presence.Node(cell % 2 * 3) }
+func (oddCells) Owner(cell uint64) mesh.Node { return mesh.Node(cell % 2 * 3) }
 
 func newClusterHost(t *testing.T) (*Host, *remote) {
 	ports, away := &fakePorts{}, &remote{}

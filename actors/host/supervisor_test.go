@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 func crash() actors.Message { return do(func(*toyCore, time.Time, *actors.Outbox) { panic("secret") }) }
@@ -149,7 +149,7 @@ func TestH20_CrashLoopStopsOneActor(t *testing.T) {
 		h.Start(toyAddress(1), &actors.Attach{Conn: 7})
 		h.Start(toyAddress(2), resync)
 		require.Equal(t, []actors.Message{resync}, h.after(1))
-		require.Equal(t, []any{ended{7, presence.Internal}}, h.clients.seen())
+		require.Equal(t, []any{ended{7, model.Internal}}, h.clients.seen())
 		h.Start(toyAddress(1), resync)
 		require.Equal(t, []actors.Message{resync}, h.after(0), "the cooldown is over")
 	})

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 func TestH23_OnlyATrackingSenderIsTold(t *testing.T) {
@@ -50,8 +51,8 @@ func TestH23_OnlyATrackingSenderIsTold(t *testing.T) {
 // elsewhere refuses every actor, and names the other of twoHosts.
 type elsewhere struct{}
 
-func (elsewhere) Owner(uint64) actors.Node { return 1 }
-func (elsewhere) Refuses(uint64) bool      { return true }
+func (elsewhere) Owner(uint64) mesh.Node { return 1 }
+func (elsewhere) Refuses(uint64) bool    { return true }
 
 func TestH19_ForwardingEnds(t *testing.T) {
 	inBothPlacements(t, func(t *testing.T, spec Spec) {

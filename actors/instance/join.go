@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func (t *turn) onBegin() {
@@ -39,7 +39,7 @@ func (t *turn) onRegister(a attempt, c registry.Register, d registry.Done) {
 
 // born takes on the life that Redis gave.
 func (t *turn) born(c registry.Register, d registry.Done) {
-	t.life = registry.Life{Instance: presence.Instance{Name: c.Name, Epoch: d.Epoch}, Boot: c.Boot}
+	t.life = registry.Life{Instance: model.Instance{Name: c.Name, Epoch: d.Epoch}, Boot: c.Boot}
 	t.seq = d.Seq
 }
 

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // onDone takes in what Redis has answered.
@@ -130,7 +130,7 @@ func (s *State) rewriteUnseen(out *actors.Outbox) {
 }
 
 // has reports whether a peer is in the room, or is about to be deleted.
-func (r *room) has(peer presence.PeerID) bool {
+func (r *room) has(peer model.PeerID) bool {
 	if r == nil {
 		return false
 	}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -16,12 +18,12 @@ const ownersTTL = 250 * time.Millisecond
 
 // Locator returns the node number of another instance, and whether it is reachable. It
 // must not block.
-type Locator func(presence.Instance) (presence.Node, bool)
+type Locator func(model.Instance) (mesh.Node, bool)
 
 // NewShared returns the ledger of a node in a cluster.
 func NewShared(cfg *registry.Config, locate Locator) *State {
 	s := New(cfg)
-	s.locate, s.owners = locate, map[presence.RoomID]presence.Instance{}
+	s.locate, s.owners = locate, map[presence.RoomID]model.Instance{}
 	return s
 }
 
@@ -41,7 +43,7 @@ func (s *State) onFindRoom(now time.Time, m *actors.FindRoom, out *actors.Outbox
 	case s.standing.Serves(now) && s.retire == nil:
 		r = s.room(m.Room, m.Key, out)
 		if r.finders == nil {
-			r.finders = map[presence.UserID]presence.RoomKey{}
+			r.finders = map[presence.UserID]model.RoomKey{}
 		}
 		r.finders[m.User] = m.Key
 		s.plan(m.Room, r)
@@ -49,8 +51,8 @@ func (s *State) onFindRoom(now time.Time, m *actors.FindRoom, out *actors.Outbox
 }
 
 // answer names the owner to a user, if it is reachable.
-func (s *State) answer(user presence.UserID, key presence.RoomKey, owner presence.Instance, out *actors.Outbox) {
-	node, ok := presence.Node(0), true
+func (s *State) answer(user presence.UserID, key model.RoomKey, owner model.Instance, out *actors.Outbox) {
+	node, ok := mesh.Node(0), true
 	if owner != s.standing.Instance {
 		node, ok = s.locate(owner)
 	}
@@ -114,7 +116,7 @@ func (s *State) onPinned(now time.Time, id presence.RoomID, m *actors.Done, out 
 	s.plan(id, r)
 }
 
-func (s *State) cacheOwner(now time.Time, id presence.RoomID, owner presence.Instance) {
+func (s *State) cacheOwner(now time.Time, id presence.RoomID, owner model.Instance) {
 	if now.Sub(s.ownersAt) >= ownersTTL {
 		clear(s.owners)
 		s.ownersAt = now
@@ -154,7 +156,7 @@ func (s *State) suspend(id presence.RoomID, r *room, out *actors.Outbox) {
 	}
 }
 
-func (s *State) revoke(id presence.RoomID, key presence.RoomKey, out *actors.Outbox) {
+func (s *State) revoke(id presence.RoomID, key model.RoomKey, out *actors.Outbox) {
 	if s.shared() {
 		out.Send(actors.Room(key), &actors.Grant{Room: id, Key: key, Revoked: true})
 	}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/actorstest"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -23,7 +25,7 @@ func TestScripts(t *testing.T) {
 	actorstest.RunScripts(t, *rewrite, func(t *testing.T) func(string) string {
 		cfg := registry.Default()
 		s := &script{t: t, now: time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)}
-		s.core = NewShared(&cfg, func(i presence.Instance) (presence.Node, bool) { return 1, i.Name == "b" })
+		s.core = NewShared(&cfg, func(i model.Instance) (mesh.Node, bool) { return 1, i.Name == "b" })
 		return s.execute
 	})
 }
@@ -51,7 +53,7 @@ func (s *script) execute(line string) string {
 }
 
 func (s *script) message(c actorstest.Command) actors.Message {
-	id, key := presence.RoomID(c.Args["room"]), presence.RoomKey(max(1, c.Number("key")))
+	id, key := presence.RoomID(c.Args["room"]), model.RoomKey(max(1, c.Number("key")))
 	switch c.Verb {
 	case "serving", "lost", "draining", "paused":
 		is := registry.Standing{Phase: registry.Paused, Lost: c.Verb == "lost", Draining: c.Verb == "draining"}
@@ -64,7 +66,7 @@ func (s *script) message(c actorstest.Command) actors.Message {
 	case "roll", "stopped":
 		m := &actors.Roll{Room: id, Key: key, Served: c.Verb == "roll"}
 		for _, n := range c.Numbers("peers") {
-			m.Peers = append(m.Peers, actors.RollPeer{Peer: presence.PeerID(fmt.Sprint("p", n)), Guest: presence.GuestID(fmt.Sprint("u", n)), Version: 1})
+			m.Peers = append(m.Peers, actors.RollPeer{Peer: model.PeerID(fmt.Sprint("p", n)), Guest: model.GuestID(fmt.Sprint("u", n)), Version: 1})
 		}
 		return m
 	case "tick":
@@ -91,4 +93,4 @@ func (s *script) done(c actorstest.Command) *actors.Done {
 	return m
 }
 
-func instance(name string) presence.Instance { return presence.Instance{Name: name, Epoch: 1} }
+func instance(name string) model.Instance { return model.Instance{Name: name, Epoch: 1} }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -33,8 +34,8 @@ type State struct {
 
 	locate   Locator // nil on a single node
 	draining bool
-	owners   map[presence.RoomID]presence.Instance // recent Held replies
-	ownersAt time.Time                             // when the oldest of them arrived
+	owners   map[presence.RoomID]model.Instance // recent Held replies
+	ownersAt time.Time                          // when the oldest of them arrived
 
 	asked    registry.Command   // under way; nil = none
 	outdated bool               // asked was sent before a data loss or by an earlier life
@@ -49,14 +50,14 @@ type State struct {
 
 // room is one room of this instance.
 type room struct {
-	key         presence.RoomKey
-	served      bool                                 // the room's actor runs, or is about to start
-	pinned      bool                                 // Redis has confirmed epoch, and no Release was planned since
-	finders     map[presence.UserID]presence.RoomKey // users waiting for the result of Pin
+	key         model.RoomKey
+	served      bool                              // the room's actor runs, or is about to start
+	pinned      bool                              // Redis has confirmed epoch, and no Release was planned since
+	finders     map[presence.UserID]model.RoomKey // users waiting for the result of Pin
 	heard       time.Time
 	peers       []actors.RollPeer // who is there
 	epoch       uint64            // of the tenure that Redis has; 0 = it has none
-	written     map[presence.PeerID]entry
+	written     map[model.PeerID]entry
 	todo        []registry.Command // peer writes
 	due, urgent bool               // queued in State
 }
@@ -123,10 +124,10 @@ func (s *State) onRoll(now time.Time, m *actors.Roll, out *actors.Outbox) {
 }
 
 // room returns the entry for id, creating it if necessary.
-func (s *State) room(id presence.RoomID, key presence.RoomKey, out *actors.Outbox) *room {
+func (s *State) room(id presence.RoomID, key model.RoomKey, out *actors.Outbox) *room {
 	r := s.rooms[id]
 	if r == nil {
-		r = &room{written: map[presence.PeerID]entry{}}
+		r = &room{written: map[model.PeerID]entry{}}
 		s.rooms[id] = r
 	}
 	if key > r.key {
@@ -155,7 +156,7 @@ func (s *State) plan(id presence.RoomID, r *room) {
 	if !r.urgent && (r.needsPin() || r.needsRelease()) {
 		r.urgent, s.urgent = true, append(s.urgent, id)
 	}
-	here := make(map[presence.PeerID]bool, len(r.peers))
+	here := make(map[model.PeerID]bool, len(r.peers))
 	for _, p := range r.peers {
 		here[p.Peer] = true
 		if r.pinned && r.written[p.Peer] != (entry{p.Version, true}) {

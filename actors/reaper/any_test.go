@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -50,7 +51,7 @@ func TestR2_R11_R12_R13_whatever_is_answered(t *testing.T) {
 }
 
 func someLife(n int) registry.Life {
-	i := presence.Instance{Name: string(rune('A' + n%10)), Epoch: uint64(1 + n/10)}
+	i := model.Instance{Name: string(rune('A' + n%10)), Epoch: uint64(1 + n/10)}
 	return registry.Life{Instance: i, Boot: registry.Boot(i.String())}
 }
 
@@ -304,7 +305,7 @@ func (c *chaos) items() (p registry.Page) {
 	for range max(0, c.n(9)-4) {
 		it := registry.Item{Room: presence.RoomID(fmt.Sprint("r", c.n(9)))}
 		if c.n(1) == 0 {
-			it.Peer = presence.PeerID(fmt.Sprint("p", c.n(9)))
+			it.Peer = model.PeerID(fmt.Sprint("p", c.n(9)))
 		}
 		p.Items = append(p.Items, registry.Stamped{Item: it, Owner: someLife(c.n(9)).Instance})
 	}
@@ -371,7 +372,7 @@ func (c *chaos) listing() registry.Reply {
 	}
 	if c.odd() && c.n(9) == 0 {
 		for n := range registry.MaxInstances + 5 {
-			l.Rows = append(l.Rows, registry.Row{Instance: presence.Instance{Name: fmt.Sprint("n", n), Epoch: uint64(1 + c.n(1))}})
+			l.Rows = append(l.Rows, registry.Row{Instance: model.Instance{Name: fmt.Sprint("n", n), Epoch: uint64(1 + c.n(1))}})
 		}
 	}
 	return l
@@ -393,7 +394,7 @@ func (c *chaos) reply(cmd registry.Command) registry.Reply {
 		}
 		return v
 	case registry.Sweep:
-		s := registry.Swept{Now: c.redis, Rows: []registry.Row{{Instance: someLife(14).Instance, State: registry.Live}}, Indexes: []presence.Instance{someLife(c.n(14)).Instance, {}}}
+		s := registry.Swept{Now: c.redis, Rows: []registry.Row{{Instance: someLife(14).Instance, State: registry.Live}}, Indexes: []model.Instance{someLife(c.n(14)).Instance, {}}}
 		for range c.n(5) {
 			s.Rooms = append(s.Rooms, presence.RoomID(fmt.Sprint("r", c.n(9))))
 		}

@@ -3,8 +3,8 @@ package reaper
 import (
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // step is where a cycle is.
@@ -108,7 +108,7 @@ func (t *turn) onPublished(r registry.Done) bool {
 // poll asks the others what they see, if there are others.
 func (t *turn) poll() {
 	t.cycle.step = voting
-	var of []presence.Instance
+	var of []model.Instance
 	for _, s := range t.observers() {
 		if s.row.Instance != t.stood.Instance && len(of) < registry.MaxInstances {
 			of = append(of, s.row.Instance)

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // grave is a death that gossip has shown. Gossip itself forgets it within half a
@@ -101,12 +101,12 @@ func (t *turn) published() []registry.Seen {
 // count adds up, for each subject, what the observers other than itself say.
 func (t *turn) count(observers []*subject) []tally {
 	counts := make([]tally, len(t.subjects))
-	places := make(map[presence.Instance]int, len(t.subjects))
+	places := make(map[model.Instance]int, len(t.subjects))
 	for n, s := range t.subjects {
 		places[s.row.Instance] = n
 	}
 	said := make([]registry.Witness, len(t.subjects))
-	hear := func(by presence.Instance, seen []registry.Seen) {
+	hear := func(by model.Instance, seen []registry.Seen) {
 		t.hear(said, places, by, seen)
 		for n, w := range said {
 			counts[n].add(w)
@@ -114,7 +114,7 @@ func (t *turn) count(observers []*subject) []tally {
 		clear(said)
 	}
 	hear(t.stood.Instance, t.published())
-	heard := make(map[presence.Instance]bool, len(observers))
+	heard := make(map[model.Instance]bool, len(observers))
 	for _, o := range observers {
 		heard[o.row.Instance] = o.row.Instance != t.stood.Instance
 	}
@@ -129,7 +129,7 @@ func (t *turn) count(observers []*subject) []tally {
 
 // hear finds one observer's word on each instance: that it lives outweighs its
 // goodbye, and that its death.
-func (t *turn) hear(said []registry.Witness, places map[presence.Instance]int, by presence.Instance, seen []registry.Seen) {
+func (t *turn) hear(said []registry.Witness, places map[model.Instance]int, by model.Instance, seen []registry.Seen) {
 	for _, s := range seen {
 		n, ok := places[s.Instance]
 		if !ok || s.Instance == by {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -91,15 +92,15 @@ func TestR13_no_more_deaths_than_maxGraves(t *testing.T) {
 		v := registry.View{On: true}
 		for range 900 {
 			n++
-			v.Seen = append(v.Seen, registry.Seen{Life: registry.Life{Instance: presence.Instance{Name: fmt.Sprint("x", n), Epoch: 1}}, Witness: registry.Dead})
+			v.Seen = append(v.Seen, registry.Seen{Life: registry.Life{Instance: model.Instance{Name: fmt.Sprint("x", n), Epoch: 1}}, Witness: registry.Dead})
 		}
 		return v
 	})
 	f.run(5)
 	require.Len(t, f.s.graves, maxGraves)
-	_, old := f.s.graveOf(registry.Life{Instance: presence.Instance{Name: "x1", Epoch: 1}})
+	_, old := f.s.graveOf(registry.Life{Instance: model.Instance{Name: "x1", Epoch: 1}})
 	require.False(t, old, "the oldest went")
-	_, young := f.s.graveOf(registry.Life{Instance: presence.Instance{Name: fmt.Sprint("x", n), Epoch: 1}})
+	_, young := f.s.graveOf(registry.Life{Instance: model.Instance{Name: fmt.Sprint("x", n), Epoch: 1}})
 	require.True(t, young)
 }
 
@@ -113,7 +114,7 @@ func TestR13_more_instances_than_MaxInstances(t *testing.T) {
 		}
 		if many {
 			for n := range registry.MaxInstances {
-				l.Rows = append(l.Rows, f.row(registry.Life{Instance: presence.Instance{Name: fmt.Sprint("n", n), Epoch: 1}}))
+				l.Rows = append(l.Rows, f.row(registry.Life{Instance: model.Instance{Name: fmt.Sprint("n", n), Epoch: 1}}))
 			}
 		}
 		return l
@@ -137,7 +138,7 @@ func TestR13_a_sweep_remembers_maxItems(t *testing.T) {
 		case registry.List:
 			l := f.calm(c).(registry.Listing)
 			for n := range more {
-				l.Rows = append(l.Rows, f.row(registry.Life{Instance: presence.Instance{Name: fmt.Sprint("n", n), Epoch: 1}}))
+				l.Rows = append(l.Rows, f.row(registry.Life{Instance: model.Instance{Name: fmt.Sprint("n", n), Epoch: 1}}))
 			}
 			return l
 		case registry.Sweep:
@@ -149,14 +150,14 @@ func TestR13_a_sweep_remembers_maxItems(t *testing.T) {
 		case registry.LookRooms:
 			var s registry.Stamps
 			for _, r := range c.Rooms {
-				s.Rooms = append(s.Rooms, registry.Stamp{Room: r, Exists: true, Owner: presence.Instance{Name: "of-" + string(r), Epoch: 1}, Peers: 1})
+				s.Rooms = append(s.Rooms, registry.Stamp{Room: r, Exists: true, Owner: model.Instance{Name: "of-" + string(r), Epoch: 1}, Peers: 1})
 			}
 			return s
 		case registry.ScanPeers:
 			var p registry.Page
 			for n := range 200 {
-				it := registry.Item{Room: c.Room, Peer: presence.PeerID(fmt.Sprint(n))}
-				p.Items = append(p.Items, registry.Stamped{Item: it, Owner: presence.Instance{Name: "of-" + string(c.Room), Epoch: 1}})
+				it := registry.Item{Room: c.Room, Peer: model.PeerID(fmt.Sprint(n))}
+				p.Items = append(p.Items, registry.Stamped{Item: it, Owner: model.Instance{Name: "of-" + string(c.Room), Epoch: 1}})
 			}
 			return p
 		}
@@ -176,7 +177,7 @@ func TestR13_a_sweep_remembers_maxItems(t *testing.T) {
 	require.Len(t, f.s.subjects, maxSubjects)
 	more = 900
 	f.run(1)
-	require.NotNil(t, f.s.find(presence.Instance{Name: "n899", Epoch: 1}))
+	require.NotNil(t, f.s.find(model.Instance{Name: "n899", Epoch: 1}))
 }
 
 // Entries of living instances that are to be looked after are worked off before
@@ -185,7 +186,7 @@ func TestR13_entries_to_be_mended(t *testing.T) {
 	f := newFlood(func(f *flood, c registry.Command) registry.Reply {
 		switch c.(type) {
 		case registry.Sweep:
-			return registry.Swept{Now: f.server(), Indexes: []presence.Instance{someLife(1).Instance}}
+			return registry.Swept{Now: f.server(), Indexes: []model.Instance{someLife(1).Instance}}
 		case registry.ScanIndex:
 			var p registry.Page
 			for n := range registry.MaxPage {

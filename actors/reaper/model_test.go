@@ -10,32 +10,33 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
 
 var start = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 
-// model is a reaper, and all that it asks, in maps. Commands are answered at once,
+// rig is a reaper, and all that it asks, in maps. Commands are answered at once,
 // unless told otherwise. What matters of them is noted.
-type model struct {
+type rig struct {
 	cfg    reaper.Config
 	core   *reaper.State
-	self   presence.Instance
+	self   model.Instance
 	now    time.Time     // of the node
 	server time.Duration // what Redis TIME is ahead of the node's
 	marker string
 	origin string
 	timer  time.Time
 
-	rows    map[presence.Instance]*registry.Row
-	beats   map[presence.Instance]bool
-	reg     map[presence.Instance]registry.Row // registry entries without a heartbeat entry
+	rows    map[model.Instance]*registry.Row
+	beats   map[model.Instance]bool
+	reg     map[model.Instance]registry.Row // registry entries without a heartbeat entry
 	rooms   map[presence.RoomID]*registry.Stamp
-	peers   map[registry.Item]presence.Instance
+	peers   map[registry.Item]model.Instance
 	inside  map[presence.RoomID]map[registry.Item]bool
-	index   map[presence.Instance]map[registry.Item]bool
-	graves  map[presence.Instance]bool
+	index   map[model.Instance]map[registry.Item]bool
+	graves  map[model.Instance]bool
 	lease   registry.Token
 	term    uint64
 	expires time.Time
@@ -44,10 +45,10 @@ type model struct {
 	off     bool // no gossip
 	deaf    bool // the others have seen nobody but themselves
 	health  int
-	gossip  map[presence.Instance]registry.Witness // what everybody sees; Alive if not said
-	mine    map[presence.Instance]registry.Witness // what we see, if otherwise
-	rival   []registry.Life                        // alive in gossip besides
-	answers map[presence.Instance]bool             // to probes
+	gossip  map[model.Instance]registry.Witness // what everybody sees; Alive if not said
+	mine    map[model.Instance]registry.Witness // what we see, if otherwise
+	rival   []registry.Life                     // alive in gossip besides
+	answers map[model.Instance]bool             // to probes
 
 	broken map[string]bool // commands that fail, by type
 	mute   map[string]bool // commands that are carried out and not answered
@@ -63,8 +64,8 @@ type model struct {
 	stopped  bool
 	touched  int // most items of one command
 	commands int
-	poison   presence.Instance // what is deleted of it fails
-	crash    int               // the process ends after so many commands; 0 = never
+	poison   model.Instance // what is deleted of it fails
+	crash    int            // the process ends after so many commands; 0 = never
 }
 
 type event struct {
@@ -73,27 +74,27 @@ type event struct {
 	times int
 }
 
-func newModel() *model {
+func newModel() *rig {
 	cfg := reaper.Default()
-	m := &model{
-		cfg: cfg, self: presence.Instance{Name: "B", Epoch: 1}, now: start, marker: "m1", origin: "s1",
-		rows: map[presence.Instance]*registry.Row{}, beats: map[presence.Instance]bool{}, reg: map[presence.Instance]registry.Row{},
-		rooms: map[presence.RoomID]*registry.Stamp{}, peers: map[registry.Item]presence.Instance{}, inside: map[presence.RoomID]map[registry.Item]bool{},
-		index: map[presence.Instance]map[registry.Item]bool{}, graves: map[presence.Instance]bool{},
-		gossip: map[presence.Instance]registry.Witness{}, mine: map[presence.Instance]registry.Witness{},
-		answers: map[presence.Instance]bool{}, broken: map[string]bool{}, mute: map[string]bool{}, lost: map[string]bool{},
+	m := &rig{
+		cfg: cfg, self: model.Instance{Name: "B", Epoch: 1}, now: start, marker: "m1", origin: "s1",
+		rows: map[model.Instance]*registry.Row{}, beats: map[model.Instance]bool{}, reg: map[model.Instance]registry.Row{},
+		rooms: map[presence.RoomID]*registry.Stamp{}, peers: map[registry.Item]model.Instance{}, inside: map[presence.RoomID]map[registry.Item]bool{},
+		index: map[model.Instance]map[registry.Item]bool{}, graves: map[model.Instance]bool{},
+		gossip: map[model.Instance]registry.Witness{}, mine: map[model.Instance]registry.Witness{},
+		answers: map[model.Instance]bool{}, broken: map[string]bool{}, mute: map[string]bool{}, lost: map[string]bool{},
 		odd: map[string]registry.Code{}, ops: map[string]int{},
 	}
 	m.core = reaper.New(&m.cfg, rand.New(rand.NewPCG(1, 2)))
 	return m
 }
 
-func boot(i presence.Instance) registry.Boot { return registry.Boot("boot-" + i.String()) }
+func boot(i model.Instance) registry.Boot { return registry.Boot("boot-" + i.String()) }
 
-func life(i presence.Instance) registry.Life { return registry.Life{Instance: i, Boot: boot(i)} }
+func life(i model.Instance) registry.Life { return registry.Life{Instance: i, Boot: boot(i)} }
 
 // node adds an instance that beats.
-func (m *model) node(i presence.Instance) {
+func (m *rig) node(i model.Instance) {
 	m.rows[i] = &registry.Row{
 		Instance: i, Boot: boot(i), State: registry.Live, Latest: i.Epoch,
 		Addresses: registry.Addresses{Public: "http://" + i.Name, Gossip: i.Name + ":7946"},
@@ -102,29 +103,29 @@ func (m *model) node(i presence.Instance) {
 	m.beat(i)
 }
 
-func (m *model) beat(i presence.Instance) {
+func (m *rig) beat(i model.Instance) {
 	if r := m.rows[i]; r != nil {
 		r.Beat = m.time()
 		r.Seq++
 	}
 }
 
-func (m *model) time() presence.Millis {
+func (m *rig) time() presence.Millis {
 	return presence.Millis(m.now.Add(m.server).UnixMilli())
 }
 
 // begin starts the reaper on its node.
-func (m *model) begin() {
+func (m *rig) begin() {
 	m.step(&actors.Begin{})
 	m.stand(registry.Serving, false)
 }
 
-func (m *model) stand(p registry.Phase, lost bool) {
+func (m *rig) stand(p registry.Phase, lost bool) {
 	m.step(&actors.Stood{Standing: registry.Standing{Life: life(m.self), Phase: p, Lost: lost}})
 }
 
 // run lets time pass in quarters of a second. Whoever beats does so every 5 s.
-func (m *model) run(d time.Duration) {
+func (m *rig) run(d time.Duration) {
 	for end := m.now.Add(d); m.now.Before(end) && !m.stopped; {
 		m.now = m.now.Add(250 * time.Millisecond)
 		if m.now.Sub(start)%(5*time.Second) == 0 {
@@ -142,7 +143,7 @@ func (m *model) run(d time.Duration) {
 }
 
 // step is one message, and the answers to all that it leads to.
-func (m *model) step(msg actors.Message) {
+func (m *rig) step(msg actors.Message) {
 	queue := []actors.Message{msg}
 	for len(queue) > 0 && !m.stopped && !m.crashed() {
 		var out actors.Outbox
@@ -175,9 +176,9 @@ func (m *model) step(msg actors.Message) {
 
 func kind(c registry.Command) string { return strings.TrimPrefix(fmt.Sprintf("%T", c), "registry.") }
 
-func (m *model) crashed() bool { return m.crash > 0 && m.commands >= m.crash }
+func (m *rig) crashed() bool { return m.crash > 0 && m.commands >= m.crash }
 
-func (m *model) answer(c registry.Command) *actors.Done {
+func (m *rig) answer(c registry.Command) *actors.Done {
 	m.commands++
 	name := kind(c)
 	m.ops[name]++
@@ -196,7 +197,7 @@ func (m *model) answer(c registry.Command) *actors.Done {
 	return d
 }
 
-func (m *model) note(format string, args ...any) {
+func (m *rig) note(format string, args ...any) {
 	what := fmt.Sprintf(format, args...)
 	for i := range m.events {
 		if m.events[i].what == what {
@@ -207,7 +208,7 @@ func (m *model) note(format string, args ...any) {
 	m.events = append(m.events, event{m.now, what, 1})
 }
 
-func (m *model) reply(c registry.Command) registry.Reply {
+func (m *rig) reply(c registry.Command) registry.Reply {
 	switch c := c.(type) {
 	case registry.List:
 		return m.list()
@@ -232,7 +233,7 @@ func (m *model) reply(c registry.Command) registry.Reply {
 	return m.replyRows(c)
 }
 
-func (m *model) list() registry.Reply {
+func (m *rig) list() registry.Reply {
 	l := registry.Listing{Now: m.time(), Marker: m.marker, Server: m.origin, Holder: m.lease}
 	for _, r := range m.rows {
 		l.Rows = append(l.Rows, *r)
@@ -241,9 +242,9 @@ func (m *model) list() registry.Reply {
 	return l
 }
 
-func (m *model) seen(by presence.Instance) []registry.Seen {
+func (m *rig) seen(by model.Instance) []registry.Seen {
 	var all []registry.Seen
-	add := func(i presence.Instance) {
+	add := func(i model.Instance) {
 		w, ok := m.gossip[i]
 		if own, mine := m.mine[i]; mine && by == m.self {
 			w, ok = own, true
@@ -269,14 +270,14 @@ func (m *model) seen(by presence.Instance) []registry.Seen {
 	return all
 }
 
-func (m *model) look() registry.Reply {
+func (m *rig) look() registry.Reply {
 	if m.off {
 		return registry.View{}
 	}
 	return registry.View{On: true, Health: m.health, Seen: m.seen(m.self)}
 }
 
-func (m *model) vote(c registry.Votes) registry.Reply {
+func (m *rig) vote(c registry.Votes) registry.Reply {
 	var v registry.Voted
 	for _, by := range c.Of {
 		if m.deaf {
@@ -287,7 +288,7 @@ func (m *model) vote(c registry.Votes) registry.Reply {
 	return v
 }
 
-func (m *model) leased(c registry.Command) registry.Reply {
+func (m *rig) leased(c registry.Command) registry.Reply {
 	d := registry.Done{Now: m.time()}
 	if !m.foreign && m.now.After(m.expires) {
 		m.lease = ""

@@ -4,14 +4,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // job is the purge of one claimed instance. Nothing in it need be kept: it begins
 // anew from what is in Redis.
 type job struct {
-	instance presence.Instance
+	instance model.Instance
 	step     purgeStep
 	cursor   registry.Cursor
 	items    []registry.Item // to be reaped next
@@ -267,7 +267,7 @@ func (t *turn) park(j *job) {
 	}
 }
 
-func (t *turn) onFinished(i presence.Instance, code registry.Code) {
+func (t *turn) onFinished(i model.Instance, code registry.Code) {
 	if !t.coded(code) {
 		return
 	}

@@ -4,12 +4,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // replyRows answers what is about rows.
-func (m *model) replyRows(c registry.Command) registry.Reply {
+func (m *rig) replyRows(c registry.Command) registry.Reply {
 	switch c := c.(type) {
 	case registry.Sweep:
 		return m.sweep()
@@ -69,7 +70,7 @@ func byItem(a, b registry.Item) int {
 	return strings.Compare(string(a.Room)+"/"+string(a.Peer), string(b.Room)+"/"+string(b.Peer))
 }
 
-func (m *model) peersOf(room presence.RoomID) []registry.Item {
+func (m *rig) peersOf(room presence.RoomID) []registry.Item {
 	var all []registry.Item
 	for it := range m.inside[room] {
 		all = append(all, it)
@@ -78,7 +79,7 @@ func (m *model) peersOf(room presence.RoomID) []registry.Item {
 	return all
 }
 
-func (m *model) indexOf(i presence.Instance, peers bool) []registry.Item {
+func (m *rig) indexOf(i model.Instance, peers bool) []registry.Item {
 	var all []registry.Item
 	for it := range m.index[i] {
 		if (it.Peer != "") == peers {
@@ -93,7 +94,7 @@ func (m *model) indexOf(i presence.Instance, peers bool) []registry.Item {
 }
 
 // put adds a row and its index entry.
-func (m *model) put(owner presence.Instance, it registry.Item) {
+func (m *rig) put(owner model.Instance, it registry.Item) {
 	m.enter(owner, it)
 	if it.Peer != "" {
 		m.peers[it] = owner
@@ -106,14 +107,14 @@ func (m *model) put(owner presence.Instance, it registry.Item) {
 	m.rooms[it.Room] = &registry.Stamp{Room: it.Room, Owner: owner}
 }
 
-func (m *model) enter(owner presence.Instance, it registry.Item) {
+func (m *rig) enter(owner model.Instance, it registry.Item) {
 	if m.index[owner] == nil {
 		m.index[owner] = map[registry.Item]bool{}
 	}
 	m.index[owner][it] = true
 }
 
-func (m *model) sweep() registry.Reply {
+func (m *rig) sweep() registry.Reply {
 	s := registry.Swept{Now: m.time()}
 	for id := range m.rooms {
 		s.Rooms = append(s.Rooms, id)
@@ -132,11 +133,11 @@ func (m *model) sweep() registry.Reply {
 			s.Indexes = append(s.Indexes, i)
 		}
 	}
-	slices.SortFunc(s.Indexes, func(a, b presence.Instance) int { return strings.Compare(a.String(), b.String()) })
+	slices.SortFunc(s.Indexes, func(a, b model.Instance) int { return strings.Compare(a.String(), b.String()) })
 	return s
 }
 
-func (m *model) claim(c registry.Claim) registry.Reply {
+func (m *rig) claim(c registry.Claim) registry.Reply {
 	d := registry.Done{Now: m.time(), Code: m.odd["Claim"]}
 	r := m.rows[c.Instance]
 	later := false
@@ -170,7 +171,7 @@ func (m *model) claim(c registry.Claim) registry.Reply {
 	return d
 }
 
-func (m *model) reap(c registry.Reap) registry.Reply {
+func (m *rig) reap(c registry.Reap) registry.Reply {
 	m.touched = max(m.touched, len(c.Items))
 	var codes registry.Codes
 	count := map[string]int{}
@@ -194,8 +195,8 @@ func (m *model) reap(c registry.Reap) registry.Reply {
 	return codes
 }
 
-func (m *model) reapOne(c registry.Reap, it registry.Item) registry.Code {
-	nobody := c.Instance == presence.Instance{}
+func (m *rig) reapOne(c registry.Reap, it registry.Item) registry.Code {
+	nobody := c.Instance == model.Instance{}
 	switch {
 	case c.Token != m.lease:
 		return registry.NotLeader
@@ -224,14 +225,14 @@ func (m *model) reapOne(c registry.Reap, it registry.Item) registry.Code {
 	case nobody && m.time()-r.Released < c.Age:
 		return registry.Busy
 	case len(m.peersOf(it.Room)) > 0:
-		r.Owner, r.Released = presence.Instance{}, m.time()
+		r.Owner, r.Released = model.Instance{}, m.time()
 		return registry.Busy
 	}
 	delete(m.rooms, it.Room)
 	return registry.OK
 }
 
-func (m *model) mend(c registry.Mend) registry.Reply {
+func (m *rig) mend(c registry.Mend) registry.Reply {
 	m.touched = max(m.touched, len(c.Items))
 	var codes registry.Codes
 	for _, it := range c.Items {
@@ -257,7 +258,7 @@ func (m *model) mend(c registry.Mend) registry.Reply {
 	return codes
 }
 
-func (m *model) finish(c registry.Finish) registry.Done {
+func (m *rig) finish(c registry.Finish) registry.Done {
 	switch {
 	case c.Token != m.lease:
 		return registry.Done{Code: registry.NotLeader}

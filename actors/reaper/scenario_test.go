@@ -11,8 +11,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // The failure scenarios that are about the reaper, as
@@ -20,16 +20,16 @@ import (
 // testdata.
 
 var (
-	a1 = presence.Instance{Name: "A", Epoch: 1}
-	a2 = presence.Instance{Name: "A", Epoch: 2}
-	b1 = presence.Instance{Name: "B", Epoch: 1}
-	c1 = presence.Instance{Name: "C", Epoch: 1}
+	a1 = model.Instance{Name: "A", Epoch: 1}
+	a2 = model.Instance{Name: "A", Epoch: 2}
+	b1 = model.Instance{Name: "B", Epoch: 1}
+	c1 = model.Instance{Name: "C", Epoch: 1}
 )
 
 // three is A, B and C, all well, B leads; A has two rooms with six peers.
-func three(t *testing.T) *model {
+func three(t *testing.T) *rig {
 	m := newModel()
-	for _, i := range []presence.Instance{a1, b1, c1} {
+	for _, i := range []model.Instance{a1, b1, c1} {
 		m.node(i)
 	}
 	m.fill(t, a1, "2", "3")
@@ -41,13 +41,13 @@ func three(t *testing.T) *model {
 }
 
 // die lets an instance end without a word; gossip notices.
-func (m *model) die(i presence.Instance) {
+func (m *rig) die(i model.Instance) {
 	m.beats[i] = false
 	m.gossip[i] = registry.Dead
 }
 
 // destroyed is when the first destructive event was; zero = there was none.
-func (m *model) destroyed() time.Duration {
+func (m *rig) destroyed() time.Duration {
 	for _, e := range m.events {
 		if strings.HasPrefix(e.what, "claim") || strings.HasPrefix(e.what, "reap") || strings.HasPrefix(e.what, "finish") {
 			return e.at.Sub(start)
@@ -57,7 +57,7 @@ func (m *model) destroyed() time.Duration {
 }
 
 // left is how many keys name i.
-func (m *model) left(i presence.Instance) int {
+func (m *rig) left(i model.Instance) int {
 	n := len(m.index[i])
 	for _, r := range m.rooms {
 		if r.Owner == i {
@@ -90,9 +90,9 @@ func TestS5_a_restart_supersedes_at_once(t *testing.T) {
 }
 
 func TestS9_gossip_cut_is_no_death(t *testing.T) {
-	for what, cut := range map[string]func(m *model, w registry.Witness){
-		"C is cut off": func(m *model, w registry.Witness) { m.gossip[c1] = w },
-		"we are": func(m *model, w registry.Witness) {
+	for what, cut := range map[string]func(m *rig, w registry.Witness){
+		"C is cut off": func(m *rig, w registry.Witness) { m.gossip[c1] = w },
+		"we are": func(m *rig, w registry.Witness) {
 			m.mine[a1], m.mine[c1] = w, w
 			m.deaf = true
 		},
@@ -156,9 +156,9 @@ func TestS17_clocks_decide_nothing(t *testing.T) {
 
 func TestS37_many_that_look_dead_and_answer_are_left(t *testing.T) {
 	m := newModel()
-	var all []presence.Instance
+	var all []model.Instance
 	for _, name := range []string{"A", "B", "C", "D", "E"} {
-		all = append(all, presence.Instance{Name: name, Epoch: 1})
+		all = append(all, model.Instance{Name: name, Epoch: 1})
 		m.node(all[len(all)-1])
 	}
 	m.begin()
@@ -182,7 +182,7 @@ func TestS37_many_that_look_dead_and_answer_are_left(t *testing.T) {
 
 // R9: whoever takes over after any command ends with the same keys.
 func TestS39_crash_after_every_command(t *testing.T) {
-	after := func(k int) (commands int, m *model) {
+	after := func(k int) (commands int, m *rig) {
 		m = three(t)
 		m.die(a1)
 		m.run(100 * time.Second) // the claim is due 125 s after its death
@@ -236,7 +236,7 @@ func TestS5_S41_superseded_goes_first(t *testing.T) {
 		m.run(time.Second)
 	}
 	m.fill(t, c1, "3", "3")
-	c2 := presence.Instance{Name: "C", Epoch: 2}
+	c2 := model.Instance{Name: "C", Epoch: 2}
 	m.node(c2)
 	m.beats[c1] = false
 	m.rows[c1].State, m.rows[c1].Latest = registry.Absent, 2
@@ -362,7 +362,7 @@ func TestR10_a_sweep_that_fails(t *testing.T) {
 func TestR13_deaths_are_forgotten(t *testing.T) {
 	m := three(t)
 	for n := range 500 {
-		m.gossip[presence.Instance{Name: fmt.Sprint("x", n), Epoch: 1}] = registry.Dead
+		m.gossip[model.Instance{Name: fmt.Sprint("x", n), Epoch: 1}] = registry.Dead
 	}
 	m.run(time.Minute)
 	require.Len(t, m.snapshot().Instances, 3)
@@ -374,7 +374,7 @@ func TestR14_a_new_life_begins_anew(t *testing.T) {
 	m := three(t)
 	m.die(a1)
 	m.run(100 * time.Second)
-	m.self = presence.Instance{Name: "B", Epoch: 2}
+	m.self = model.Instance{Name: "B", Epoch: 2}
 	m.node(m.self)
 	m.rows[b1].State, m.rows[b1].Latest, m.beats[b1] = registry.Absent, 2, false
 	m.stand(registry.Serving, false)
@@ -392,9 +392,9 @@ func TestR14_a_new_life_begins_anew(t *testing.T) {
 func TestR9_a_poisoned_purge_and_sweep_let_others_go_on(t *testing.T) {
 	m := three(t)
 	for _, name := range []string{"D", "E", "F", "G", "H", "I", "J", "K"} {
-		m.node(presence.Instance{Name: name, Epoch: 1})
+		m.node(model.Instance{Name: name, Epoch: 1})
 	}
-	d1, e1 := presence.Instance{Name: "D", Epoch: 1}, presence.Instance{Name: "E", Epoch: 1}
+	d1, e1 := model.Instance{Name: "D", Epoch: 1}, model.Instance{Name: "E", Epoch: 1}
 	m.fill(t, d1, "1", "1")
 	m.fill(t, e1, "1", "1")
 	m.poison = d1
@@ -406,7 +406,7 @@ func TestR9_a_poisoned_purge_and_sweep_let_others_go_on(t *testing.T) {
 	require.Zero(t, m.left(e1))
 	require.NotZero(t, m.left(d1))
 	require.NotZero(t, m.snapshot().Counts.Alarms["stuck"])
-	m.poison = presence.Instance{}
+	m.poison = model.Instance{}
 	m.run(time.Minute)
 	require.Zero(t, m.left(d1))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -51,9 +52,9 @@ func beginScript(t *testing.T) func(string) string {
 	}
 }
 
-func instances(t *testing.T, words []string) (all []presence.Instance) {
+func instances(t *testing.T, words []string) (all []model.Instance) {
 	for _, w := range words {
-		i, err := presence.ParseInstance(w)
+		i, err := model.ParseInstance(w)
 		require.NoError(t, err, w)
 		all = append(all, i)
 	}
@@ -71,7 +72,7 @@ var witnesses = map[string]registry.Witness{
 }
 
 // script does one line: "verb instance… arguments".
-func (m *model) script(t *testing.T, words []string, answer *strings.Builder) {
+func (m *rig) script(t *testing.T, words []string, answer *strings.Builder) {
 	verb, args := words[0], words[1:]
 	switch verb {
 	case "nodes": // they beat, and gossip shows them
@@ -106,7 +107,7 @@ func (m *model) script(t *testing.T, words []string, answer *strings.Builder) {
 }
 
 // scriptRare does the lines that few scripts have.
-func (m *model) scriptRare(t *testing.T, verb string, args []string, answer *strings.Builder) {
+func (m *rig) scriptRare(t *testing.T, verb string, args []string, answer *strings.Builder) {
 	switch verb {
 	case "effects": // from here on, each one
 		m.trace = answer
@@ -198,7 +199,7 @@ func (m *model) scriptRare(t *testing.T, verb string, args []string, answer *str
 }
 
 // fill gives an instance rooms with peers.
-func (m *model) fill(t *testing.T, owner presence.Instance, rooms, peers string) {
+func (m *rig) fill(t *testing.T, owner model.Instance, rooms, peers string) {
 	r, err := strconv.Atoi(rooms)
 	require.NoError(t, err)
 	p, err := strconv.Atoi(peers)
@@ -207,18 +208,18 @@ func (m *model) fill(t *testing.T, owner presence.Instance, rooms, peers string)
 		room := presence.RoomID(fmt.Sprintf("%s-r%d", owner.Name, n))
 		m.put(owner, registry.Item{Room: room})
 		for k := range p {
-			m.put(owner, registry.Item{Room: room, Peer: presence.PeerID(fmt.Sprintf("p%d", k))})
+			m.put(owner, registry.Item{Room: room, Peer: model.PeerID(fmt.Sprintf("p%d", k))})
 		}
 	}
 }
 
-func (m *model) snapshot() *reaper.Snapshot {
+func (m *rig) snapshot() *reaper.Snapshot {
 	m.replies = nil
 	m.step(&actors.Inspect{Ask: 1})
 	return m.replies[0].(*reaper.Snapshot)
 }
 
-func (m *model) show(t *testing.T, all []presence.Instance, answer *strings.Builder) {
+func (m *rig) show(t *testing.T, all []model.Instance, answer *strings.Builder) {
 	s := m.snapshot()
 	for _, i := range all {
 		found := false
@@ -236,7 +237,7 @@ func (m *model) show(t *testing.T, all []presence.Instance, answer *strings.Buil
 }
 
 // count writes what else a person would see.
-func (m *model) count(answer *strings.Builder) {
+func (m *rig) count(answer *strings.Builder) {
 	s := m.snapshot()
 	fmt.Fprintf(answer, "leads %t, closed %v, brake %t", s.Leading, s.Closed, s.Brake)
 	for _, all := range []map[string]uint64{s.Counts.Reaps, s.Counts.Alarms} {

@@ -4,14 +4,14 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Snapshot answers Inspect. Times are of the node's clock.
 type Snapshot struct {
 	Now      time.Time
-	Instance presence.Instance // the own one
+	Instance model.Instance // the own one
 	Leading  bool
 	Term     uint64    // 0 unless Leading
 	Trust    time.Time // the lease may be relied on until then; zero unless Leading
@@ -35,7 +35,7 @@ type Snapshot struct {
 
 // Watched is one instance as the reaper sees it.
 type Watched struct {
-	Instance  presence.Instance
+	Instance  model.Instance
 	Boot      registry.Boot
 	State     string // in the registry
 	Redis     string // "fresh", "stale", "absent" or "unreachable"
@@ -55,14 +55,14 @@ type Cell struct {
 
 // Job is how far a purge is.
 type Job struct {
-	Instance presence.Instance
+	Instance model.Instance
 	Step     string // "rows", "peers", "rooms" or "finish"
 	Reason   string
 }
 
 // Purged is a finished purge.
 type Purged struct {
-	Instance     presence.Instance
+	Instance     model.Instance
 	At           time.Time
 	Reason       string
 	Rooms, Peers int // deleted or released

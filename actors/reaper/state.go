@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // State is the Core of a node's reaper.
@@ -40,8 +40,8 @@ type State struct {
 	overfull  bool                       // there were more instances than MaxInstances
 	stepped   time.Time                  // when a clock was last seen to step
 
-	claims []presence.Instance // to be claimed in this cycle
-	held   int                 // by the brake, of those
+	claims []model.Instance // to be claimed in this cycle
+	held   int              // by the brake, of those
 	brake  limiter
 	steady steadiness
 	job    *job

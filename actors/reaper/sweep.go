@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -18,14 +19,14 @@ type sweep struct {
 	buried  bool // old tombstones have gone
 	pages   int
 	from    registry.Cursor
-	server  presence.Millis     // Redis TIME of the last page
-	look    []presence.RoomID   // to be looked at
-	full    []roomAt            // with peers, to be read
-	index   []indexAt           // of instances that beat, to be read
-	ask     []presence.Instance // who may have a tombstone
-	free    []registry.Item     // rooms without owner and peers, long enough
-	kept    int                 // items of traces
-	vain    int                 // times in a row that its command failed
+	server  presence.Millis   // Redis TIME of the last page
+	look    []presence.RoomID // to be looked at
+	full    []roomAt          // with peers, to be read
+	index   []indexAt         // of instances that beat, to be read
+	ask     []model.Instance  // who may have a tombstone
+	free    []registry.Item   // rooms without owner and peers, long enough
+	kept    int               // items of traces
+	vain    int               // times in a row that its command failed
 }
 
 type roomAt struct {
@@ -34,7 +35,7 @@ type roomAt struct {
 }
 
 type indexAt struct {
-	instance presence.Instance
+	instance model.Instance
 	peers    bool
 	from     registry.Cursor
 }
@@ -258,7 +259,7 @@ func (t *turn) onStamps(asked []presence.RoomID, stamps []registry.Stamp) {
 		}
 		item := registry.Item{Room: st.Room}
 		switch {
-		case st.Owner != presence.Instance{}:
+		case st.Owner != model.Instance{}:
 			t.name(st.Owner, item)
 		case st.Peers > 0:
 		case sw.server-st.Released >= t.cfg.roomAge():
@@ -291,7 +292,7 @@ func (t *turn) onIndex(p *registry.Page) {
 	}
 }
 
-func (t *turn) onTombstones(asked []presence.Instance, buried []bool) {
+func (t *turn) onTombstones(asked []model.Instance, buried []bool) {
 	for n := range min(len(asked), len(buried)) {
 		if s := t.find(asked[n]); s != nil && s.trace != nil {
 			s.trace.asked, s.row.Buried = true, buried[n]

@@ -3,8 +3,8 @@ package reaper
 import (
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // trace is what names an instance that has no heartbeat entry.
@@ -42,7 +42,7 @@ func (tr *trace) end(began time.Time) {
 
 // name notes that a row, an index or the registry (a zero Item) names i. It
 // returns the subject if that has no heartbeat entry.
-func (t *turn) name(i presence.Instance, item registry.Item) *subject {
+func (t *turn) name(i model.Instance, item registry.Item) *subject {
 	s := t.find(i)
 	switch {
 	case i.Name == "":

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -191,23 +192,23 @@ func TestSteadiness(t *testing.T) {
 func TestCount_one_word_each(t *testing.T) {
 	cfg := Default()
 	s := New(&cfg, nil)
-	x := presence.Instance{Name: "X", Epoch: 1}
+	x := model.Instance{Name: "X", Epoch: 1}
 	t1 := turn{State: s}
 	for _, name := range []string{"A", "B", "X"} {
-		sub := t1.add(presence.Instance{Name: name, Epoch: 1})
+		sub := t1.add(model.Instance{Name: name, Epoch: 1})
 		sub.row.Boot, sub.beating = registry.Boot(name), true
 	}
-	s.stood.Life = registry.Life{Instance: presence.Instance{Name: "A", Epoch: 1}}
+	s.stood.Life = registry.Life{Instance: model.Instance{Name: "A", Epoch: 1}}
 	s.view.On = true
 	seen := func(b registry.Boot, w registry.Witness) registry.Seen {
 		return registry.Seen{Life: registry.Life{Instance: x, Boot: b}, Witness: w}
 	}
 	n, _ := s.place(x)
 	s.votes = []registry.Vote{
-		{By: presence.Instance{Name: "B", Epoch: 1}, Seen: []registry.Seen{seen("X", registry.Dead), seen("X", registry.Dead), seen("X", registry.Goodbye)}},
-		{By: presence.Instance{Name: "B", Epoch: 1}, Seen: []registry.Seen{seen("X", registry.Dead)}}, // twice
+		{By: model.Instance{Name: "B", Epoch: 1}, Seen: []registry.Seen{seen("X", registry.Dead), seen("X", registry.Dead), seen("X", registry.Goodbye)}},
+		{By: model.Instance{Name: "B", Epoch: 1}, Seen: []registry.Seen{seen("X", registry.Dead)}}, // twice
 		{By: x, Seen: []registry.Seen{seen("X", registry.Alive)}},
-		{By: presence.Instance{Name: "Z", Epoch: 1}, Seen: []registry.Seen{seen("X", registry.Alive)}},
+		{By: model.Instance{Name: "Z", Epoch: 1}, Seen: []registry.Seen{seen("X", registry.Alive)}},
 	}
 	require.Equal(t, tally{goodbye: 1}, t1.count(t1.observers())[n])
 	s.votes = s.votes[:1]
@@ -218,7 +219,7 @@ func TestCount_one_word_each(t *testing.T) {
 }
 
 func TestExpected(t *testing.T) {
-	i := presence.Instance{Name: "A", Epoch: 3}
+	i := model.Instance{Name: "A", Epoch: 3}
 	row := registry.Row{Instance: i, State: registry.Draining, Seq: 7, Beat: 5}
 	require.Equal(t, registry.Claim{Token: "t", Instance: i, Expect: registry.Draining, Seq: 7}, expected("t", &row, false))
 	require.Equal(t, registry.Claim{Token: "t", Instance: i, Superseded: true}, expected("t", &row, true))
@@ -239,7 +240,7 @@ func TestSketch(t *testing.T) {
 	require.True(t, again.within(&old), "some went, some came twice")
 	more = again
 	for n := range 8 {
-		more.add(registry.Item{Room: "new", Peer: presence.PeerID(fmt.Sprint(n))})
+		more.add(registry.Item{Room: "new", Peer: model.PeerID(fmt.Sprint(n))})
 	}
 	require.False(t, more.within(&old))
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -52,7 +53,7 @@ type sample struct {
 	marker, origin string
 }
 
-func compare(a, b presence.Instance) int {
+func compare(a, b model.Instance) int {
 	if c := strings.Compare(a.Name, b.Name); c != 0 {
 		return c
 	}
@@ -65,12 +66,12 @@ func compare(a, b presence.Instance) int {
 	return 0
 }
 
-func (s *State) place(i presence.Instance) (int, bool) {
-	return slices.BinarySearchFunc(s.subjects, i, func(s *subject, i presence.Instance) int { return compare(s.row.Instance, i) })
+func (s *State) place(i model.Instance) (int, bool) {
+	return slices.BinarySearchFunc(s.subjects, i, func(s *subject, i model.Instance) int { return compare(s.row.Instance, i) })
 }
 
 // find returns the subject, or nil.
-func (s *State) find(i presence.Instance) *subject {
+func (s *State) find(i model.Instance) *subject {
 	if n, ok := s.place(i); ok {
 		return s.subjects[n]
 	}
@@ -78,7 +79,7 @@ func (s *State) find(i presence.Instance) *subject {
 }
 
 // add returns the subject, new if need be; nil if there are too many.
-func (t *turn) add(i presence.Instance) *subject {
+func (t *turn) add(i model.Instance) *subject {
 	n, ok := t.place(i)
 	if ok {
 		return t.subjects[n]

@@ -7,16 +7,17 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/domain/roompos"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // maxListed is store.MaxListed: a reading of this many members may lack others.
-const maxListed = 2 * presence.MaxCapacity
+const maxListed = 2 * model.MaxCapacity
 
 // absentees are the people who belong to the room but are not peers (R10). The store decides
 // what is shown of them. Readings are numbered, because one that began before a change may miss it.
 type absentees struct {
-	away              []*presence.RoomMember
+	away              []*model.RoomMember
 	readings, applied uint64                      // the latest that began, and that was applied
 	changed           map[presence.UserID]uint64  // the value of readings at a member's last change
 	fresh             map[presence.UserID]bool    // members whose position may not be stored yet
@@ -36,7 +37,7 @@ func put[V any](m *map[presence.UserID]V, user presence.UserID, value V) {
 }
 
 func (a *absentees) find(user presence.UserID) int {
-	return slices.IndexFunc(a.away, func(m *presence.RoomMember) bool { return m.User == user })
+	return slices.IndexFunc(a.away, func(m *model.RoomMember) bool { return m.User == user })
 }
 
 func (a *absentees) noteChange(user presence.UserID) { put(&a.changed, user, a.readings) }
@@ -55,7 +56,7 @@ func (a *absentees) release(user presence.UserID) {
 }
 
 // stored returns the entries of the absent, and those that peers are still shown by.
-func (s *State) stored() []*presence.RoomMember {
+func (s *State) stored() []*model.RoomMember {
 	all := slices.Clone(s.away)
 	for _, p := range s.peers {
 		if p.kept != nil {
@@ -65,17 +66,17 @@ func (s *State) stored() []*presence.RoomMember {
 	return all
 }
 
-func storedPair(m *presence.RoomMember) roompos.Pair {
+func storedPair(m *model.RoomMember) roompos.Pair {
 	return roompos.Pair{Exact: m.Exact, Area: m.Area}
 }
 
 // withoutPosition returns m as it is listed when its position cannot be confirmed.
-func withoutPosition(m *presence.RoomMember) *presence.RoomMember {
-	return &presence.RoomMember{Stay: m.Stay}
+func withoutPosition(m *model.RoomMember) *model.RoomMember {
+	return &model.RoomMember{Stay: m.Stay}
 }
 
 // doubtful reports whether the position of m must be read again before it is shown to anybody else.
-func (t *turn) doubtful(m *presence.RoomMember) bool {
+func (t *turn) doubtful(m *model.RoomMember) bool {
 	_, changed := t.changed[m.User]
 	return changed || m.Until != 0 && t.now >= m.Until
 }
@@ -181,7 +182,7 @@ func (t *turn) onMembers(answer *actors.Consulted, reading uint64) {
 }
 
 // onUnread handles an entry that a reading lacks.
-func (t *turn) onUnread(m *presence.RoomMember, answer *actors.Consulted) {
+func (t *turn) onUnread(m *model.RoomMember, answer *actors.Consulted) {
 	named := slices.Contains(answer.Wish.Members, m.User)
 	if !named && answer.Wish.What == actors.ReadMembers {
 		return
@@ -199,7 +200,7 @@ func (t *turn) onUnread(m *presence.RoomMember, answer *actors.Consulted) {
 
 // confirmStored takes in what the store has of a member. The last position of a peer who has just
 // gone may still be in another node's queue, so an older one is read once more before it counts.
-func (t *turn) confirmStored(was, is *presence.RoomMember) {
+func (t *turn) confirmStored(was, is *model.RoomMember) {
 	loses := func(p *peer) bool { return withdraws(p.seesAbsent(was), p.seesAbsent(is)) }
 	unsaved := t.fresh[was.User] && storedPair(was).NewerThan(storedPair(is)) && !slices.ContainsFunc(t.peers, loses)
 	if delete(t.fresh, was.User); !unsaved {
@@ -212,7 +213,7 @@ func (t *turn) confirmStored(was, is *presence.RoomMember) {
 }
 
 // replaceStored overwrites an entry of stored, and tells the peers who see a difference.
-func (t *turn) replaceStored(entry, is *presence.RoomMember) {
+func (t *turn) replaceStored(entry, is *model.RoomMember) {
 	t.expireBy(is.Until)
 	if p := t.by[entry.User]; p != nil && p.kept == entry {
 		t.retell(p, func() { *entry = *is })
@@ -243,7 +244,7 @@ func (t *turn) membersFailed() {
 func (t *turn) dropAbsent(i int, why presence.Why) {
 	if i >= 0 {
 		t.v++
-		t.tellAll(&presence.RoomNews{Event: presence.PeerLeft, V: t.v, User: t.away[i].Public, Why: why})
+		t.tellAll(&model.RoomNews{Event: model.PeerLeft, V: t.v, User: t.away[i].Public, Why: why})
 		t.appLeft(&t.away[i].Stay, why, true)
 		t.release(t.away[i].User)
 		t.away = slices.Delete(t.away, i, i+1)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -18,7 +19,7 @@ type application struct {
 	sender presence.PublicID // begins with "#", which no user's id has
 	// limits has each peer's curbs toward all members. Those who are offline count too, since
 	// they can read later what the actor has sent.
-	limits map[presence.UserID][]presence.Curb
+	limits map[presence.UserID][]model.Curb
 }
 
 // openApp prepares the actor of a room that has a kind, and may replay the kept messages.
@@ -30,7 +31,7 @@ func (t *turn) openApp(kept []*presence.RoomMessage) {
 		kept = nil // the saved state does not record which of them it includes
 	}
 	if kind, ok := t.cfg.Kinds.Kind(t.room.Kind); ok {
-		t.app = &application{roomactor.NewDriver(t.room, t.tenure, kind, kept), presence.PublicID(roomactor.SenderPrefix + t.room.Kind), map[presence.UserID][]presence.Curb{}}
+		t.app = &application{roomactor.NewDriver(t.room, t.tenure, kind, kept), presence.PublicID(roomactor.SenderPrefix + t.room.Kind), map[presence.UserID][]model.Curb{}}
 	}
 }
 
@@ -75,7 +76,7 @@ func (t *turn) signalApp(from *peer, m *actors.Signal) actors.Refusal {
 }
 
 // appLeft handles a departure, which may also lift limits. known: the peer had entered.
-func (t *turn) appLeft(stay *presence.Stay, why presence.Why, known bool) {
+func (t *turn) appLeft(stay *model.Stay, why presence.Why, known bool) {
 	if t.app == nil {
 		return
 	}
@@ -96,7 +97,7 @@ func (t *turn) reviewLimits() {
 		return
 	}
 	for _, p := range t.peers {
-		if slices.ContainsFunc(t.app.limits[p.stay.User], func(c presence.Curb) bool { return t.by[c.To] == nil }) {
+		if slices.ContainsFunc(t.app.limits[p.stay.User], func(c model.Curb) bool { return t.by[c.To] == nil }) {
 			t.readCurbs(p)
 		}
 	}
@@ -104,11 +105,11 @@ func (t *turn) reviewLimits() {
 
 // noteLimits takes in a reading of the curbs of p. Only a peer's own reading sets its limits, so
 // that concurrent readings cannot undo each other.
-func (t *turn) noteLimits(p *peer, curbs []presence.Curb) {
+func (t *turn) noteLimits(p *peer, curbs []model.Curb) {
 	if t.app == nil {
 		return
 	}
-	var own []presence.Curb
+	var own []model.Curb
 	for _, c := range curbs {
 		if o := t.by[c.From]; o == p {
 			own = append(own, c)
@@ -215,6 +216,6 @@ func (t *appTurn) Post(s actors.RoomSendAbout) {
 		t.app.Posted(t.clock, actors.NotThere, t.out)
 		return
 	}
-	t.tell(t.peers[i], &presence.RoomNews{Event: presence.RoomSignal, User: t.app.sender, Data: s.Data}, 0)
+	t.tell(t.peers[i], &model.RoomNews{Event: model.RoomSignal, User: t.app.sender, Data: s.Data}, 0)
 	t.app.Posted(t.clock, actors.NotRefused, t.out)
 }

@@ -6,15 +6,16 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/domain/visibility"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // shares is all that limits one peer toward another: a share, blocks, and restrictions that have
 // ended, which still apply to earlier positions.
-type shares []presence.Share
+type shares []model.Share
 
 func (all shares) equal(other shares) bool {
-	return len(all) == len(other) && !slices.ContainsFunc(all, func(s presence.Share) bool { return !slices.Contains(other, s) })
+	return len(all) == len(other) && !slices.ContainsFunc(all, func(s model.Share) bool { return !slices.Contains(other, s) })
 }
 
 // of returns which form of s may be shown. The results for several lists cannot be combined: the

@@ -5,7 +5,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // The other node can pin the room only after Redis has released it, so it is woken repeatedly.
@@ -17,12 +18,12 @@ const (
 // kindLocator is an optional part of Config.Kinds.
 type kindLocator interface {
 	// Elsewhere returns another node that can run the actor of a room. It must not block.
-	Elsewhere(kind string, room presence.RoomKey) (presence.Node, bool)
+	Elsewhere(kind string, room model.RoomKey) (mesh.Node, bool)
 }
 
 // handover moves a room whose kind this node lacks to a node that has it.
 type handover struct {
-	to       presence.Node // 0 = it has not begun
+	to       mesh.Node // 0 = it has not begun
 	wakes    int
 	reported bool // that the room runs without its actor
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/domain/roompos"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,7 +21,7 @@ func (t *turn) seesKept(viewer, p *peer) *presence.Position {
 }
 
 // storedMode applies the viewer's curbs, and the one that was read with m, to the position of m.
-func (t *turn) storedMode(viewer *peer, m *presence.RoomMember) presence.Mode {
+func (t *turn) storedMode(viewer *peer, m *model.RoomMember) presence.Mode {
 	all := append(shares{{Mode: m.Curbs[viewer.stay.User]}}, viewer.curbs[m.User]...)
 	return all.of(actors.Shown(storedPair(m)), t.now)
 }
@@ -51,7 +52,7 @@ func (t *turn) keepAcrossVisits(p *peer, m *actors.Enter) {
 		return
 	}
 	if is := roompos.Pair(m.Shown); roompos.Pair(p.told).NewerThan(is) && roompos.Pair(p.shown).NewerThan(is) {
-		p.kept = &presence.RoomMember{Stay: m.Stay, Exact: p.told.Exact, Area: p.told.Area}
+		p.kept = &model.RoomMember{Stay: m.Stay, Exact: p.told.Exact, Area: p.told.Area}
 		t.noteChange(m.Stay.User)
 		t.readMembers()
 	}
@@ -77,8 +78,8 @@ func (t *turn) retell(p *peer, change func()) {
 			continue // a doubtful position stays with those who have it
 		}
 		if at := t.sees(viewer, p); owed[viewer.stay.User] || !sameLook(saw[i], at) {
-			t.sendVariant(viewer, news, at, func() *presence.RoomNews {
-				return &presence.RoomNews{Event: presence.PeersMoved, Positions: []presence.RoomPosition{{User: p.stay.Public, Position: at}}}
+			t.sendVariant(viewer, news, at, func() *model.RoomNews {
+				return &model.RoomNews{Event: model.PeersMoved, Positions: []model.RoomPosition{{User: p.stay.Public, Position: at}}}
 			})
 		}
 	}
@@ -95,8 +96,8 @@ func (t *turn) tellKeptPeer(p *peer) {
 	for _, viewer := range t.peers {
 		if !viewer.entering {
 			at := t.sees(viewer, p)
-			t.sendVariant(viewer, news, at, func() *presence.RoomNews {
-				return &presence.RoomNews{Event: presence.PeerCame, V: t.v, Peer: t.look(p, at)}
+			t.sendVariant(viewer, news, at, func() *model.RoomNews {
+				return &model.RoomNews{Event: model.PeerCame, V: t.v, Peer: t.look(p, at)}
 			})
 		}
 	}

@@ -4,12 +4,14 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // peer is somebody in the room.
 type peer struct {
-	stay     presence.Stay
+	stay     model.Stay
 	came     uint64                     // the visit that began it
 	shown    actors.Shown               // where they are now
 	told     actors.Shown               // and what of it the others were told
@@ -19,18 +21,18 @@ type peer struct {
 	again    bool                       // it has changed meanwhile
 	held     []actors.Message           // what they asked for while entering
 
-	node          presence.Node // of the user's actor
-	seq, reviews  uint64        // of the latest Enter and CurbsChanged
-	sent          uint64        // number of News
-	read, applied uint64        // numbers of the latest reading of curbs that began, and that was applied
-	missed        int           // checks since the last Enter
-	outsider      bool          // the store has once said that they do not belong to the room
-	hiddenSince   uint64        // a visit that the store has as hidden: earlier ones show nothing
+	node          mesh.Node // of the user's actor
+	seq, reviews  uint64    // of the latest Enter and CurbsChanged
+	sent          uint64    // number of News
+	read, applied uint64    // numbers of the latest reading of curbs that began, and that was applied
+	missed        int       // checks since the last Enter
+	outsider      bool      // the store has once said that they do not belong to the room
+	hiddenSince   uint64    // a visit that the store has as hidden: earlier ones show nothing
 
 	arrived  uint64 // absentees.readings when they came
 	admitted bool   // while entering: the curbs are known
 
-	kept *presence.RoomMember // their stored position, until they have a newer one
+	kept *model.RoomMember // their stored position, until they have a newer one
 	listener
 
 	messages, signals allowance
@@ -87,7 +89,7 @@ func (t *turn) confirm(p *peer) {
 }
 
 // greet asks a user to find the room's owner and enter again.
-func (t *turn) greet(user presence.UserID, node presence.Node) {
+func (t *turn) greet(user presence.UserID, node mesh.Node) {
 	t.out.Send(actors.UserAt(user, node), &actors.Greet{Room: t.key})
 }
 
@@ -98,7 +100,7 @@ func (t *turn) turnAway(p *peer, full bool) {
 	case full:
 		part.Why = presence.WhyOffline
 		t.onPart(part)
-		t.tellLast(p, &presence.RoomNews{Event: presence.PeerLeft, User: p.stay.Public, Why: part.Why}, 0)
+		t.tellLast(p, &model.RoomNews{Event: model.PeerLeft, User: p.stay.Public, Why: part.Why}, 0)
 	case p.outsider:
 		t.onPart(part)
 	default: // they may have left, and the Part with the true reason may be on its way
@@ -168,7 +170,7 @@ func (t *turn) onPart(m *actors.Part) {
 	if t.noteChange(m.User); offline && t.room.Keep {
 		t.readMembers()
 	}
-	left := &presence.RoomNews{Event: presence.PeerLeft, User: p.stay.Public, Why: m.Why}
+	left := &model.RoomNews{Event: model.PeerLeft, User: p.stay.Public, Why: m.Why}
 	if !offline && !p.entering {
 		t.v++
 		left.V = t.v
@@ -179,7 +181,7 @@ func (t *turn) onPart(m *actors.Part) {
 		t.endVisit(m.User, m.Visit)
 		t.noteAbsent()
 	case presence.WhyKicked:
-		t.tellLast(p, &presence.RoomNews{Event: presence.RoomClosed, Why: presence.WhyKicked}, 0)
+		t.tellLast(p, &model.RoomNews{Event: model.RoomClosed, Why: presence.WhyKicked}, 0)
 	default:
 		t.tellLast(p, left, m.Conn)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -27,9 +28,9 @@ func stand(t *testing.T) (*State, func(actors.Message) []actors.RoomAnswer) {
 		}
 		return answers
 	}
-	room := &presence.Room{Key: 1, ID: "r", Until: presence.Millis(now.Add(time.Hour).UnixMilli())}
+	room := &model.Room{Key: 1, ID: "r", Until: presence.Millis(now.Add(time.Hour).UnixMilli())}
 	step(&actors.Consulted{Wish: &actors.RoomWish{What: actors.ServeRoom}, Room: room, Tenure: 1})
-	step(&actors.Enter{Stay: presence.Stay{Room: 1, ID: "r", User: 7, Public: "ann", Visit: 1}})
+	step(&actors.Enter{Stay: model.Stay{Room: 1, ID: "r", User: 7, Public: "ann", Visit: 1}})
 	step(&actors.Consulted{Wish: &actors.RoomWish{What: actors.ReadCurbs, User: 7}})
 	require.Len(t, s.peers, 1)
 	return s, step

@@ -5,12 +5,14 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // speaker returns the peer who asks for something, if it can be done now; else m is
 // answered, or will be.
-func (t *turn) speaker(user presence.UserID, node presence.Node, m actors.Message) *peer {
+func (t *turn) speaker(user presence.UserID, node mesh.Node, m actors.Message) *peer {
 	p := t.by[user]
 	switch {
 	case t.suspended:
@@ -83,7 +85,7 @@ func (t *turn) publish(said *presence.RoomMessage) {
 	t.n, t.messages = said.N, append(t.messages, said)
 	first, bytes := roomactor.FirstKept(t.messages, t.bytes+said.Size())
 	t.messages, t.bytes = slices.Delete(t.messages, 0, first), bytes
-	t.tellAll(&presence.RoomNews{Event: presence.RoomSaid, Message: said})
+	t.tellAll(&model.RoomNews{Event: model.RoomSaid, Message: said})
 	t.appSaid(said)
 }
 
@@ -101,7 +103,7 @@ func (t *turn) onForget(m *actors.Forget) {
 		t.retract(wrote)
 		return
 	}
-	if i := slices.IndexFunc(t.away, func(a *presence.RoomMember) bool { return a.Public == m.User }); i >= 0 {
+	if i := slices.IndexFunc(t.away, func(a *model.RoomMember) bool { return a.Public == m.User }); i >= 0 {
 		t.noteChange(t.away[i].User)
 		t.dropAbsent(i, presence.WhyLeft)
 	}
@@ -147,6 +149,6 @@ func (t *turn) onSignal(m *actors.Signal) {
 		t.refuse(m, actors.NotThere)
 		return
 	}
-	t.tell(t.peers[i], &presence.RoomNews{Event: presence.RoomSignal, User: p.stay.Public, Data: m.Data}, 0)
+	t.tell(t.peers[i], &model.RoomNews{Event: model.RoomSignal, User: p.stay.Public, Data: m.Data}, 0)
 	t.answer(m.User, m.Node, m.Ask, actors.RoomAnswer{})
 }

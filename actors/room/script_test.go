@@ -12,6 +12,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -23,7 +25,7 @@ func TestScripts(t *testing.T) {
 	actorstest.RunScripts(t, *rewrite, func(t *testing.T) func(string) string {
 		s := &script{t: t, cfg: Default(), now: time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)}
 		s.cfg.Pace, s.cfg.Silence, s.cfg.Absence = 0, 15*time.Second, 10*time.Second
-		s.room = &presence.Room{Key: 1, ID: "r", Until: presence.Millis(s.now.Add(time.Hour).UnixMilli())}
+		s.room = &model.Room{Key: 1, ID: "r", Until: presence.Millis(s.now.Add(time.Hour).UnixMilli())}
 		s.core = New(&s.cfg, 1)
 		return s.execute
 	})
@@ -32,7 +34,7 @@ func TestScripts(t *testing.T) {
 type script struct {
 	t         *testing.T
 	cfg       Config
-	room      *presence.Room
+	room      *model.Room
 	core      *State
 	now, wake time.Time
 	saving    *actors.RoomWish // the latest SaveMessages
@@ -66,11 +68,11 @@ func (s *script) execute(line string) string {
 }
 
 func (s *script) message(c actorstest.Command) actors.Message {
-	user, node, visit := presence.UserID(c.Number("user")), presence.Node(c.Number("user")-1), max(1, c.Number("visit"))
+	user, node, visit := presence.UserID(c.Number("user")), mesh.Node(c.Number("user")-1), max(1, c.Number("visit"))
 	shown := actors.Shown{Exact: position(c.Number("at")), Area: position(c.Number("area"))}
 	switch c.Verb {
 	case "enter":
-		stay := presence.Stay{Room: 1, ID: "r", User: user, Public: presence.PublicID(fmt.Sprint("u", user)), Role: presence.MemberRole, Visit: visit, Tenure: c.Number("tenure")}
+		stay := model.Stay{Room: 1, ID: "r", User: user, Public: presence.PublicID(fmt.Sprint("u", user)), Role: presence.MemberRole, Visit: visit, Tenure: c.Number("tenure")}
 		stay.Keep = s.room.Keep
 		return &actors.Enter{
 			Stay: stay, Node: node, Shown: shown, Seq: c.Number("seq"), Behind: has(c, "behind"),
@@ -105,7 +107,7 @@ func (s *script) consulted(c actorstest.Command, user presence.UserID) actors.Me
 	m := &actors.Consulted{
 		Wish: &actors.RoomWish{What: what, User: user}, Room: s.room, Tenure: max(1, c.Number("tenure")),
 		Gone: has(c, "gone"), Outsider: has(c, "outsider"), Full: has(c, "full"),
-		Stay: presence.Stay{Hidden: has(c, "hidden"), Visit: c.Number("visit")},
+		Stay: model.Stay{Hidden: has(c, "hidden"), Visit: c.Number("visit")},
 	}
 	if what == actors.SaveMessages {
 		m.Wish = s.saving
@@ -113,12 +115,12 @@ func (s *script) consulted(c actorstest.Command, user presence.UserID) actors.Me
 		m.Wish = s.reading
 	}
 	for _, id := range c.Numbers("absent") {
-		stay := presence.Stay{User: presence.UserID(id), Public: presence.PublicID(fmt.Sprint("u", id))}
+		stay := model.Stay{User: presence.UserID(id), Public: presence.PublicID(fmt.Sprint("u", id))}
 		at := position(c.Number("at"))
 		if has(c, "idle") {
 			at.State = presence.Idle
 		}
-		m.Members = append(m.Members, presence.RoomMember{Stay: stay, Exact: at})
+		m.Members = append(m.Members, model.RoomMember{Stay: stay, Exact: at})
 	}
 	for _, n := range c.Numbers("messages") {
 		m.Messages = append(m.Messages, &presence.RoomMessage{N: n, User: "u9"})
@@ -134,7 +136,7 @@ func (s *script) consulted(c actorstest.Command, user presence.UserID) actors.Me
 	}
 	for key, mode := range map[string]presence.Mode{"area-to": presence.Area, "none-to": presence.None} {
 		for _, to := range c.Numbers(key) {
-			m.Curbs = append(m.Curbs, presence.Curb{From: user, To: presence.UserID(to), Share: presence.Share{Mode: mode}})
+			m.Curbs = append(m.Curbs, model.Curb{From: user, To: presence.UserID(to), Share: model.Share{Mode: mode}})
 		}
 	}
 	return m
@@ -177,14 +179,14 @@ func (s *script) step(m actors.Message) {
 	}
 }
 
-func positionsIn(n *presence.RoomNews) (text string) {
+func positionsIn(n *model.RoomNews) (text string) {
 	add := func(user presence.PublicID, p *presence.Position) {
 		if p != nil {
 			text += fmt.Sprintf(" %s=%d", user, p.At.Lat)
 			if p.State == presence.Idle {
 				text += " idle"
 			}
-		} else if n.Event == presence.PeersMoved {
+		} else if n.Event == model.PeersMoved {
 			text += fmt.Sprintf(" %s=hidden", user)
 		}
 	}

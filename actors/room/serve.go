@@ -6,6 +6,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -165,7 +167,7 @@ func (t *turn) refuse(m actors.Message, why actors.Refusal) bool {
 	return true
 }
 
-func (t *turn) answer(user presence.UserID, node presence.Node, ask actors.Ask, a actors.RoomAnswer) {
+func (t *turn) answer(user presence.UserID, node mesh.Node, ask actors.Ask, a actors.RoomAnswer) {
 	if user == 0 && t.app != nil { // see appTurn.Post
 		t.app.Posted(t.clock, a.Refusal, t.out)
 		return
@@ -220,7 +222,7 @@ func (t *turn) onRoomChanged(m *actors.RoomChanged) {
 	}
 	if !slices.Equal(is.Spots, was.Spots) {
 		t.v++
-		t.tellAll(&presence.RoomNews{Event: presence.SpotsChanged, V: t.v, Spots: is.Spots})
+		t.tellAll(&model.RoomNews{Event: model.SpotsChanged, V: t.v, Spots: is.Spots})
 	}
 	if is.Name != was.Name || is.Capacity != was.Capacity || is.Until != was.Until {
 		for _, p := range t.peers {

@@ -7,15 +7,16 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // State is the Core of one room.
 type State struct {
 	cfg  *Config
-	key  presence.RoomKey
-	room *presence.Room // nil until the store has said
-	v, n uint64         // of the last change of who is there, and of the last message
+	key  model.RoomKey
+	room *model.Room // nil until the store has said
+	v, n uint64      // of the last change of who is there, and of the last message
 
 	id        presence.RoomID // known from the first Enter
 	tenure    uint64
@@ -45,7 +46,7 @@ type State struct {
 }
 
 // New returns the Core of a room of which nothing is known yet.
-func New(cfg *Config, key presence.RoomKey) *State {
+func New(cfg *Config, key model.RoomKey) *State {
 	return &State{cfg: cfg, key: key, by: map[presence.UserID]*peer{}, retryAt: 1}
 }
 
@@ -192,7 +193,7 @@ func (s *State) endsSoonAt() presence.Millis {
 	if s.room == nil || s.warned || s.suspended {
 		return 0
 	}
-	return max(s.room.Until-presence.RoomEndsSoon, 1)
+	return max(s.room.Until-model.RoomEndsSoon, 1)
 }
 
 // warn tells everybody that the room ends soon.
@@ -203,18 +204,18 @@ func (t *turn) warn() {
 	}
 }
 
-func (s *State) endsSoon() *presence.RoomNews {
-	return &presence.RoomNews{Event: presence.RoomEnding, Until: s.room.Until}
+func (s *State) endsSoon() *model.RoomNews {
+	return &model.RoomNews{Event: model.RoomEnding, Until: s.room.Until}
 }
 
 // end tells everybody that the room is over.
 func (t *turn) end(why presence.Why) bool {
 	for _, p := range t.peers {
-		t.tellLast(p, &presence.RoomNews{Event: presence.RoomClosed, Why: why}, 0)
+		t.tellLast(p, &model.RoomNews{Event: model.RoomClosed, Why: why}, 0)
 	}
 	for _, m := range t.waiting {
 		if m, ok := m.(*actors.Enter); ok {
-			t.tellLast(&peer{stay: m.Stay, node: m.Node}, &presence.RoomNews{Event: presence.RoomClosed, Why: why}, 0)
+			t.tellLast(&peer{stay: m.Stay, node: m.Node}, &model.RoomNews{Event: model.RoomClosed, Why: why}, 0)
 		}
 	}
 	t.refuseAll(actors.NotThere)
@@ -262,7 +263,7 @@ func (t *turn) roll() {
 	m := &actors.Roll{Room: t.id, Key: t.key, Served: true, Peers: make([]actors.RollPeer, 0, len(t.peers))}
 	for _, p := range t.peers {
 		m.Peers = append(m.Peers, actors.RollPeer{
-			Peer: presence.PeerID(fmt.Sprintf("%d-%d", p.stay.User, p.came)), Guest: presence.GuestID(p.stay.Public), Version: p.came,
+			Peer: model.PeerID(fmt.Sprintf("%d-%d", p.stay.User, p.came)), Guest: model.GuestID(p.stay.Public), Version: p.came,
 		})
 	}
 	t.out.Monitor(actors.Ledger) // first, so that a Roll which finds no ledger is repeated

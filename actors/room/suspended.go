@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -47,7 +48,7 @@ func (t *turn) withdrawUnshown(p *peer) {
 }
 
 // addCurbs applies the curbs that are new. Those that have ended stay until the room resumes.
-func (t *turn) addCurbs(curbs []presence.Curb) {
+func (t *turn) addCurbs(curbs []model.Curb) {
 	for _, c := range curbs {
 		k := pair{t.by[c.To], t.by[c.From]}
 		if k.viewer == nil || k.of == nil {

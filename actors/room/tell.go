@@ -6,12 +6,13 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/domain/roompos"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // news wraps n for sending. Peers at one node that are sent the same News consecutively
 // share one copy on the link.
-func (t *turn) news(n *presence.RoomNews) *actors.News {
+func (t *turn) news(n *model.RoomNews) *actors.News {
 	n.Room = t.id
 	return &actors.News{Room: t.key, Tenure: t.tenure, News: n}
 }
@@ -22,7 +23,7 @@ func (t *turn) send(p *peer, news *actors.News) {
 }
 
 // tellAll tells the same to all who are known to be there.
-func (t *turn) tellAll(n *presence.RoomNews) {
+func (t *turn) tellAll(n *model.RoomNews) {
 	news := t.news(n)
 	for _, p := range t.peers {
 		if !p.entering {
@@ -32,14 +33,14 @@ func (t *turn) tellAll(n *presence.RoomNews) {
 }
 
 // tell tells one peer, on one connection or all (0).
-func (t *turn) tell(p *peer, n *presence.RoomNews, conn presence.ConnID) {
+func (t *turn) tell(p *peer, n *model.RoomNews, conn model.ConnID) {
 	news := t.news(n)
 	news.Conn, news.Sent = conn, p.sent+1
 	t.send(p, news)
 }
 
 // tellLast tells somebody who is in the room no more.
-func (t *turn) tellLast(p *peer, n *presence.RoomNews, except presence.ConnID) {
+func (t *turn) tellLast(p *peer, n *model.RoomNews, except model.ConnID) {
 	n.Room = p.stay.ID
 	t.send(p, &actors.News{Room: t.key, Tenure: t.tenure, Visit: p.stay.Visit, News: n, Except: except, Last: true})
 }
@@ -50,7 +51,7 @@ func (t *turn) tellPeer(p *peer) {
 		t.tellKeptPeer(p)
 		return
 	}
-	news := t.news(&presence.RoomNews{Event: presence.PeerCame, V: t.v, Peer: t.look(p, t.usual(p.told))})
+	news := t.news(&model.RoomNews{Event: model.PeerCame, V: t.v, Peer: t.look(p, t.usual(p.told))})
 	for _, o := range t.peers {
 		if !o.entering && !o.curbedBy(p) {
 			t.send(o, news)
@@ -58,7 +59,7 @@ func (t *turn) tellPeer(p *peer) {
 	}
 	for _, o := range t.peers {
 		if share, curbed := o.curbs[p.stay.User]; curbed && !o.entering {
-			t.tell(o, &presence.RoomNews{Event: presence.PeerCame, V: t.v, Peer: t.look(p, t.seen(p.told, share))}, 0)
+			t.tell(o, &model.RoomNews{Event: model.PeerCame, V: t.v, Peer: t.look(p, t.seen(p.told, share))}, 0)
 		}
 	}
 }
@@ -98,20 +99,20 @@ func (t *turn) sees(viewer, p *peer) *presence.Position {
 }
 
 // tellState shows the whole room to a peer.
-func (t *turn) tellState(p *peer, conn presence.ConnID) {
+func (t *turn) tellState(p *peer, conn model.ConnID) {
 	p.stale = p.stale && conn != 0
 	t.tell(p, t.state(p), conn)
 }
 
 // tellTracker sends a state that has only the people for a tracking app's map.
-func (t *turn) tellTracker(p *peer, conn presence.ConnID) {
+func (t *turn) tellTracker(p *peer, conn model.ConnID) {
 	n := t.state(p)
-	n.State = &presence.RoomView{Peers: roompos.ForTracker(n.State, p.stay.Public, t.usual(p.shown))}
+	n.State = &model.RoomView{Peers: roompos.ForTracker(n.State, p.stay.Public, t.usual(p.shown))}
 	t.tell(p, n, conn)
 }
 
-func (t *turn) state(p *peer) *presence.RoomNews {
-	view := &presence.RoomView{
+func (t *turn) state(p *peer) *model.RoomNews {
+	view := &model.RoomView{
 		Name: t.room.Name, Role: t.role(p), Until: t.room.Until, Capacity: t.room.Capacity, N: t.n,
 		Spots: t.room.Spots, Messages: slices.Clone(t.messages), Keep: t.room.Keep, Kind: t.room.Kind,
 		Absent: t.absentFor(p), Hidden: p.stay.Hidden,
@@ -121,7 +122,7 @@ func (t *turn) state(p *peer) *presence.RoomNews {
 			view.Peers = append(view.Peers, *t.look(o, t.sees(p, o)))
 		}
 	}
-	return &presence.RoomNews{Event: presence.RoomState, V: t.v, State: view}
+	return &model.RoomNews{Event: model.RoomState, V: t.v, State: view}
 }
 
 // onPlaced takes in where a peer is.
@@ -181,7 +182,7 @@ func (t *turn) tellMoves() {
 		return
 	}
 	var moved []*peer
-	var usual []presence.RoomPosition
+	var usual []model.RoomPosition
 	for _, p := range t.peers {
 		if !p.moved() {
 			continue
@@ -192,10 +193,10 @@ func (t *turn) tellMoves() {
 		}
 		moved = append(moved, p)
 		if at := t.usual(p.shown); at != t.usual(p.told) {
-			usual = append(usual, presence.RoomPosition{User: p.stay.Public, Position: at})
+			usual = append(usual, model.RoomPosition{User: p.stay.Public, Position: at})
 		}
 	}
-	news := t.news(&presence.RoomNews{Event: presence.PeersMoved, Positions: usual})
+	news := t.news(&model.RoomNews{Event: model.PeersMoved, Positions: usual})
 	var curbed []*peer
 	for _, viewer := range t.peers {
 		switch {
@@ -221,25 +222,25 @@ func (p *peer) curbedBy(other *peer) bool {
 
 // tellMovesTo tells of those who have moved somebody to whom some show less.
 func (t *turn) tellMovesTo(viewer *peer, moved []*peer) {
-	var all []presence.RoomPosition
+	var all []model.RoomPosition
 	for _, p := range moved {
 		was, is := t.usual(p.told), t.usual(p.shown)
 		if share, curbed := viewer.curbs[p.stay.User]; curbed {
 			was, is = t.seen(p.told, share), t.seen(p.shown, share)
 		}
 		if was != is {
-			all = append(all, presence.RoomPosition{User: p.stay.Public, Position: is})
+			all = append(all, model.RoomPosition{User: p.stay.Public, Position: is})
 		}
 	}
 	if len(all) > 0 {
-		t.tell(viewer, &presence.RoomNews{Event: presence.PeersMoved, Positions: all}, 0)
+		t.tell(viewer, &model.RoomNews{Event: model.PeersMoved, Positions: all}, 0)
 	}
 }
 
 // tellMove tells one peer what they see of another now.
 func (t *turn) tellMove(viewer, p *peer) {
 	if !viewer.entering && !p.entering {
-		t.tell(viewer, &presence.RoomNews{Event: presence.PeersMoved, Positions: []presence.RoomPosition{
+		t.tell(viewer, &model.RoomNews{Event: model.PeersMoved, Positions: []model.RoomPosition{
 			{User: p.stay.Public, Position: t.sees(viewer, p)},
 		}}, 0)
 	}

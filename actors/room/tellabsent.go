@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -34,7 +35,7 @@ func withdraws(was, is *presence.Position) bool {
 	return was != nil && (is == nil || is.Precision > was.Precision)
 }
 
-func storedAs(m *presence.RoomMember, mode presence.Mode) *presence.Position {
+func storedAs(m *model.RoomMember, mode presence.Mode) *presence.Position {
 	switch mode {
 	case presence.Exact:
 		return cmp.Or(m.Exact, m.Area)
@@ -44,12 +45,12 @@ func storedAs(m *presence.RoomMember, mode presence.Mode) *presence.Position {
 	return nil
 }
 
-func (p *peer) seesAbsent(m *presence.RoomMember) *presence.Position {
+func (p *peer) seesAbsent(m *model.RoomMember) *presence.Position {
 	return storedAs(m, m.Curbs[p.stay.User])
 }
 
 // disclose returns at, a stored position of m, unless it is doubtful. The viewer then gets it after the next reading.
-func (t *turn) disclose(viewer *peer, m *presence.RoomMember, at *presence.Position) *presence.Position {
+func (t *turn) disclose(viewer *peer, m *model.RoomMember, at *presence.Position) *presence.Position {
 	if at == nil || !t.doubtful(m) {
 		return at
 	}
@@ -60,7 +61,7 @@ func (t *turn) disclose(viewer *peer, m *presence.RoomMember, at *presence.Posit
 	return nil
 }
 
-func (t *turn) lookAbsent(m *presence.RoomMember, at *presence.Position) *presence.RoomPeer {
+func (t *turn) lookAbsent(m *model.RoomMember, at *presence.Position) *presence.RoomPeer {
 	entry := t.look(&peer{stay: m.Stay}, at)
 	entry.Card = m.Card
 	return entry
@@ -77,7 +78,7 @@ func (t *turn) absentFor(viewer *peer) (all []presence.RoomPeer) {
 // variants holds the News of one event by the position that it shows, so that viewers share them.
 type variants map[*presence.Position]*actors.News
 
-func (t *turn) sendVariant(viewer *peer, all variants, at *presence.Position, build func() *presence.RoomNews) {
+func (t *turn) sendVariant(viewer *peer, all variants, at *presence.Position, build func() *model.RoomNews) {
 	if all[at] == nil {
 		all[at] = t.news(build())
 	}
@@ -86,7 +87,7 @@ func (t *turn) sendVariant(viewer *peer, all variants, at *presence.Position, bu
 
 // tellAbsent tells the peers who see a difference between two entries of a member. Without was, all
 // do. Of a member who is entering it tells only withdrawals, since PeerCame is about to follow.
-func (t *turn) tellAbsent(was, is *presence.RoomMember) {
+func (t *turn) tellAbsent(was, is *model.RoomMember) {
 	owed := t.owed[is.User]
 	delete(t.owed, is.User)
 	forAll := was == nil || was.Name != is.Name
@@ -108,8 +109,8 @@ func (t *turn) tellAbsent(was, is *presence.RoomMember) {
 			continue
 		}
 		if p.events {
-			t.sendVariant(p, news, at, func() *presence.RoomNews {
-				return &presence.RoomNews{Event: presence.AbsentChanged, Peer: t.lookAbsent(is, at)}
+			t.sendVariant(p, news, at, func() *model.RoomNews {
+				return &model.RoomNews{Event: model.AbsentChanged, Peer: t.lookAbsent(is, at)}
 			})
 		}
 		if p.stale = p.states; urgent {
@@ -146,7 +147,7 @@ func (t *turn) sendRefresh(p *peer) {
 // tellOffline lists a peer among the absent, and tells the others. They keep seeing the position
 // until the store has confirmed or withdrawn it. It needs their curbs, so it precedes remove.
 func (t *turn) tellOffline(p *peer) {
-	m := &presence.RoomMember{Stay: p.stay, Curbs: map[presence.UserID]presence.Mode{}}
+	m := &model.RoomMember{Stay: p.stay, Curbs: map[presence.UserID]presence.Mode{}}
 	switch {
 	case p.showsKept():
 		m.Exact, m.Area, m.Until = p.kept.Exact, p.kept.Area, p.kept.Until
@@ -169,8 +170,8 @@ func (t *turn) tellOffline(p *peer) {
 		if t.owed[m.User][o.stay.User] {
 			at = nil
 		}
-		t.sendVariant(o, news, at, func() *presence.RoomNews {
-			return &presence.RoomNews{Event: presence.PeerLeft, V: t.v, User: m.Public, Why: presence.WhyOffline, Peer: t.look(p, at)}
+		t.sendVariant(o, news, at, func() *model.RoomNews {
+			return &model.RoomNews{Event: model.PeerLeft, V: t.v, User: m.Public, Why: presence.WhyOffline, Peer: t.look(p, at)}
 		})
 	}
 }

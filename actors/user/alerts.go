@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/sosnotice"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -14,13 +15,13 @@ const lowEvery = presence.Millis(10 * 60_000)
 
 // alerts exists only for a user with something to watch (U25). See docs/design/delivery.md#alerts.
 type alerts struct {
-	presence.Watchlist
+	model.Watchlist
 	checked bool // the list has been compared with the user's position and all friends
 
 	sos   sosState
 	lowAt presence.Millis // when a low battery is recorded again, for friends who could not be told
 
-	unordered []presence.Fix  // of a backlog, at most maxFollowed; see backlog.go
+	unordered []model.Fix     // of a backlog, at most maxFollowed; see backlog.go
 	orderAt   presence.Millis // when places follow them
 
 	resuming []resumption // see placesresume.go
@@ -30,7 +31,7 @@ type alerts struct {
 // an older list from a read that is still under way.
 func (a *alerts) empty() bool {
 	return a == nil || a.Empty() && !a.checked && a.sos == sosState{} && a.SOSDevice == "" && a.SOSRequested == 0 && a.lowAt == 0 &&
-		a.Stop == presence.Stop{} && a.GapFrom == 0 && a.GapTo == 0 && len(a.unordered) == 0 && a.orderAt == 0 && a.Power == presence.Power{} &&
+		a.Stop == model.Stop{} && a.GapFrom == 0 && a.GapTo == 0 && len(a.unordered) == 0 && a.orderAt == 0 && a.Power == model.Power{} &&
 		len(a.resuming) == 0
 }
 
@@ -64,7 +65,7 @@ func (t *turn) stepAlerts(m actors.Message) bool {
 		if m.Err != nil {
 			t.sync() // it reads the list too, and retries
 		} else {
-			if t.watch(m.Value.(*presence.Watchlist)); t.marked(listRead) { // otherwise the stored devices come first
+			if t.watch(m.Value.(*model.Watchlist)); t.marked(listRead) { // otherwise the stored devices come first
 				t.followSender()
 			}
 			t.slim()
@@ -82,7 +83,7 @@ func (t *turn) readWatchlist() {
 
 // watch replaces the list, unless it is older. For entries that stay, the actor's own state
 // is kept, since the store may not have its last observations yet.
-func (t *turn) watch(list *presence.Watchlist) {
+func (t *turn) watch(list *model.Watchlist) {
 	was := t.watching()
 	if list == nil || was != nil && list.Rev < was.Rev {
 		return
@@ -102,7 +103,7 @@ func (t *turn) watch(list *presence.Watchlist) {
 			next.Power = was.Power
 		}
 		for i, f := range next.Fences {
-			if j := slices.IndexFunc(was.Fences, func(w presence.Fence) bool { return w.Rev == f.Rev && max(w.TS, w.Last) >= f.TS }); j >= 0 {
+			if j := slices.IndexFunc(was.Fences, func(w model.Fence) bool { return w.Rev == f.Rev && max(w.TS, w.Last) >= f.TS }); j >= 0 {
 				next.Fences[i] = was.Fences[j]
 			}
 		}
@@ -125,8 +126,8 @@ func (s *State) watching() *alerts {
 	return s.extra.alerts
 }
 
-func (a *alerts) nearWatch(id presence.UserID) *presence.NearWatch {
-	i, found := slices.BinarySearchFunc(a.Near, id, func(n presence.NearWatch, id presence.UserID) int { return cmp.Compare(n.Friend, id) })
+func (a *alerts) nearWatch(id presence.UserID) *model.NearWatch {
+	i, found := slices.BinarySearchFunc(a.Near, id, func(n model.NearWatch, id presence.UserID) int { return cmp.Compare(n.Friend, id) })
 	if !found {
 		return nil
 	}
@@ -141,7 +142,7 @@ func (t *turn) trusted() bool {
 
 // fresh reports whether friends are shown the position as live.
 func (t *turn) fresh() bool {
-	return t.now < presence.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts())
+	return t.now < model.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts())
 }
 
 // finishAlerts ends every turn of a user who has extra state.
@@ -159,7 +160,7 @@ func (t *turn) finishAlerts(m actors.Message) {
 	case *actors.ShareChanged:
 		a.Widened, a.Hides = t.shareRev(), a.Hides || a.SOS && m.Friend != 0
 	case *actors.FriendChanged:
-		a.Widened, a.Hides = t.shareRev(), a.Hides || a.SOS && m.Friends && m.Friendship.Mine != (presence.Share{})
+		a.Widened, a.Hides = t.shareRev(), a.Hides || a.SOS && m.Friends && m.Friendship.Mine != (model.Share{})
 	case *actors.Lifted: // a friendship may follow the end of a block, and reveal the stored position
 		a.Hides = a.Hides || a.SOS
 	}
@@ -193,15 +194,15 @@ func (t *turn) checkBattery(a *alerts) {
 	if a.Power.Known {
 		level = a.Power.Level
 	}
-	if low := level <= presence.BatteryLow && !a.Power.Charging; low && (a.BatteryFine || t.now >= a.lowAt) || level >= presence.BatteryRecovered && !a.BatteryFine {
+	if low := level <= model.BatteryLow && !a.Power.Charging; low && (a.BatteryFine || t.now >= a.lowAt) || level >= model.BatteryRecovered && !a.BatteryFine {
 		a.BatteryFine, a.lowAt = !low, t.now+lowEvery
-		t.out.Call(t.witness(&presence.Observation{Kind: presence.BatteryAlert, On: low, TS: t.position.TS, Shares: t.shareRev()}))
+		t.out.Call(t.witness(&model.Observation{Kind: model.BatteryAlert, On: low, TS: t.position.TS, Shares: t.shareRev()}))
 	}
 }
 
 // checkNear changes w only by distance, so that a friend who reconnects nearby causes no alert.
 // Nor does a change of the user's radius, which lasts only while a map is open.
-func (t *turn) checkNear(w *presence.NearWatch) {
+func (t *turn) checkNear(w *model.NearWatch) {
 	if !t.trusted() {
 		return
 	}
@@ -211,11 +212,11 @@ func (t *turn) checkNear(w *presence.NearWatch) {
 		isNear = isNear && !far
 	} else if f := &t.active[i]; f.has(knows) && !f.has(jumped|hides) && !f.vague() {
 		distance := float32(t.to(f))
-		isNear = f.has(near) && distance <= radius || isNear && distance <= presence.ExitRadius(t.cfg.Radius)
+		isNear = f.has(near) && distance <= radius || isNear && distance <= model.ExitRadius(t.cfg.Radius)
 	}
 	if isNear != w.Near {
 		w.Near = isNear
-		t.out.Call(&presence.Observation{Kind: presence.NearAlert, User: t.id, Friend: w.Friend, On: isNear, TS: t.now})
+		t.out.Call(&model.Observation{Kind: model.NearAlert, User: t.id, Friend: w.Friend, On: isNear, TS: t.now})
 	}
 }
 
@@ -235,7 +236,7 @@ func (t *turn) awaitWitnesses() {
 }
 
 // witness adds the user, and the friends who are close enough to know, to a change of the user's own.
-func (t *turn) witness(o *presence.Observation) *presence.Observation {
+func (t *turn) witness(o *model.Observation) *model.Observation {
 	o.User, o.AsOf, o.Everywhere = t.id, t.asOf, t.cfg.Far
 	for i := 0; i < len(t.active) && !o.Everywhere; i++ {
 		f := &t.active[i]

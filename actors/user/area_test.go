@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,19 +21,19 @@ import (
 type watcher struct {
 	*town
 	rng    *rand.Rand
-	places []presence.Place // what the store has of alice
+	places []model.Place // what the store has of alice
 	cells  map[geo.Point]int
 	shown  func(*presence.Position)
 }
 
 func newWatcher(t *testing.T, seed uint64) *watcher {
 	w := &watcher{town: newTown(t, 50_000, "alice", "bob"), rng: rand.New(rand.NewPCG(seed, 1)), cells: map[geo.Point]int{}}
-	w.shares[[2]presence.UserID{1, 2}] = presence.Share{Mode: presence.Area}
+	w.shares[[2]presence.UserID{1, 2}] = model.Share{Mode: presence.Area}
 	w.world.Loader = w
 	w.world.Remember = func(id presence.UserID, r *actors.Remembering) error {
 		require.Equal(t, w.id("alice"), id)
 		require.LessOrEqual(t, r.Index, len(w.places))
-		w.places = append(w.places[:r.Index:r.Index], append([]presence.Place{r.Place}, w.places[min(r.Index+1, len(w.places)):]...)...)
+		w.places = append(w.places[:r.Index:r.Index], append([]model.Place{r.Place}, w.places[min(r.Index+1, len(w.places)):]...)...)
 		return nil
 	}
 	w.shown = func(p *presence.Position) { w.cells[p.At]++ }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -16,7 +17,7 @@ func (u *feedUser) keptArea() *presence.Position {
 	var out actors.Outbox
 	u.core.Step(u.now, &actors.Withdrawn{User: 1, Rev: 9}, &out)
 	for _, e := range out.Effects {
-		if p, ok := e.Value.(*presence.KeptPosition); ok {
+		if p, ok := e.Value.(*model.KeptPosition); ok {
 			return p.Area
 		}
 	}
@@ -24,13 +25,13 @@ func (u *feedUser) keptArea() *presence.Position {
 }
 
 func (u *feedUser) joinKeptRoom() {
-	u.step(&actors.Join{Stay: presence.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Keep: true, Role: presence.MemberRole}})
+	u.step(&actors.Join{Stay: model.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Keep: true, Role: presence.MemberRole}})
 }
 
 // changeHome continues the session in a new actor.
 func (u *feedUser) changeHome(t *testing.T) {
 	var out actors.Outbox
-	session := presence.Session(u.now.UnixMicro())
+	session := model.Session(u.now.UnixMicro())
 	u.core.Step(u.now, &actors.HandOver{Session: session}, &out)
 	for _, e := range out.Effects {
 		if c, ok := e.Value.(*actors.Checkpoint); ok {
@@ -51,7 +52,7 @@ func TestU26_AnAreaHasTheTimeOfItsFix(t *testing.T) {
 		u.step(m)
 	}
 	jump := func(u *feedUser) { u.fix(500_000); u.tick(u.cfg.JumpHold) }
-	restrictions := map[string]*presence.Lift{
+	restrictions := map[string]*model.Lift{
 		"no restriction": nil,
 		"a block":        {Viewer: 2, Mode: presence.None, Passive: true},
 		"a hide":         {Mode: presence.None},
@@ -84,7 +85,7 @@ func TestU26_AnAreaHasTheTimeOfItsFix(t *testing.T) {
 				if c.report(u); c.moves {
 					u.changeHome(t)
 				}
-				u.share(presence.Share{Mode: presence.Area})
+				u.share(model.Share{Mode: presence.Area})
 				u.joinKeptRoom()
 				u.tick(5 * time.Minute)
 
@@ -113,9 +114,9 @@ func TestU26_HysteresisKeepsNoHiddenCellThatIsBeingStored(t *testing.T) {
 	u.load(presence.Exact, 1)
 	u.joinKeptRoom()
 	u.tick(time.Minute)
-	u.step(&actors.Lifted{Lift: presence.Lift{Room: 1, Mode: presence.None, At: u.in(0)}})
+	u.step(&actors.Lifted{Lift: model.Lift{Room: 1, Mode: presence.None, At: u.in(0)}})
 	u.tick(5 * time.Minute)
-	u.core.Step(u.now, &actors.ShareChanged{Share: presence.Share{Mode: presence.Area}, Rev: 2}, new(actors.Outbox))
+	u.core.Step(u.now, &actors.ShareChanged{Share: model.Share{Mode: presence.Area}, Rev: 2}, new(actors.Outbox))
 	u.fix(550)
 	u.step(&actors.Remembered{})
 	require.NotEqual(t, u.centre, u.keptArea().At)
@@ -126,20 +127,20 @@ func TestR14_APositionIsNotKeptWhileItsFirstAreaIsBeingStored(t *testing.T) {
 	u := newFeedUser(t, 1)
 	u.step(&actors.Attach{Conn: 7, Device: "phone"})
 	u.fix(0)
-	keptAfter := func(m actors.Message) (kept []*presence.KeptPosition) {
+	keptAfter := func(m actors.Message) (kept []*model.KeptPosition) {
 		var out actors.Outbox
 		u.core.Step(u.now, m, &out)
 		for _, e := range out.Effects {
-			if p, ok := e.Value.(*presence.KeptPosition); ok {
+			if p, ok := e.Value.(*model.KeptPosition); ok {
 				kept = append(kept, p)
 			}
 		}
 		return kept
 	}
-	friend := presence.Friendship{Friend: 2, Rev: 2, Mine: presence.Share{Mode: presence.Area}}
-	keptAfter(&actors.FriendsLoaded{Self: "ann", AsOf: 2, Friends: []presence.Friendship{friend}})
+	friend := model.Friendship{Friend: 2, Rev: 2, Mine: model.Share{Mode: presence.Area}}
+	keptAfter(&actors.FriendsLoaded{Self: "ann", AsOf: 2, Friends: []model.Friendship{friend}})
 	keptAfter(&actors.Located{})
-	require.Empty(t, keptAfter(&actors.Join{Stay: presence.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Keep: true, Role: presence.MemberRole}}))
+	require.Empty(t, keptAfter(&actors.Join{Stay: model.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Keep: true, Role: presence.MemberRole}}))
 
 	kept := keptAfter(&actors.Remembered{})
 	require.Len(t, kept, 1)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -23,7 +24,7 @@ func spied(t *testing.T, seed uint64, gap int, where func(now time.Time) geo.Poi
 	note := func(format string, args ...any) {
 		seen = append(seen, w.world.Now.Format("15:04:05.000 ")+fmt.Sprintf(format, args...))
 	}
-	says := func(n *presence.Near) string {
+	says := func(n *model.Near) string {
 		p := n.Position
 		lat, lng := p.At.Degrees()
 		return fmt.Sprintf("%v,%v %v m %v° ts=%d %v %v acc=%v speed=%v battery=%v entered=%t",

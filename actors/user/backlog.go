@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors/user/internal/position"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,11 +18,11 @@ const (
 )
 
 // admitFix follows a fix, or keeps it until the rest of its backlog has come.
-func (t *placeTurn) admitFix(fix *presence.Fix, b *presence.Batch) {
+func (t *placeTurn) admitFix(fix *model.Fix, b *model.Batch) {
 	if t.precedesResumedSide(fix) {
 		return
 	}
-	n, single := len(t.unordered), len(b.Fixes) == 1 && b.Rests == 0 && b.Region == presence.NoRegion
+	n, single := len(t.unordered), len(b.Fixes) == 1 && b.Rests == 0 && b.Region == model.NoRegion
 	begins := t.now-fix.TS >= leastGap && t.now-t.Stop.Last > outage
 	resumes := t.awaitsResend(fix)
 	if waits := resumes || single && (n > 0 || begins) || t.GapFrom < fix.TS && fix.TS < t.GapTo; !waits || n == maxFollowed {
@@ -43,8 +44,8 @@ func (t *turn) resumeAt() presence.Millis { return presence.Millis(t.cfg.ResumeA
 
 // awaitsResend reports whether fix would end a wait that was stored before the node started, while
 // the device may still resend earlier fixes that cancel it.
-func (t *placeTurn) awaitsResend(fix *presence.Fix) bool {
-	return t.now < t.resumeAt() && slices.ContainsFunc(t.Fences, func(f presence.Fence) bool {
+func (t *placeTurn) awaitsResend(fix *model.Fix) bool {
+	return t.now < t.resumeAt() && slices.ContainsFunc(t.Fences, func(f model.Fence) bool {
 		if t.restsOnWithheld(&f) && fix.TS >= t.lifted().lastEndForFriends() { // a delay would reveal the wait
 			return false
 		}
@@ -69,24 +70,24 @@ func (t *placeTurn) noteGap(until presence.Millis) {
 // followUnordered follows the waiting fixes in order. If newer ones have overtaken them, it goes
 // back to the start of the gap, and ends with the newest. Other fixes may be duplicates.
 func (t *placeTurn) followUnordered() {
-	fixes, newest, end := t.unordered, presence.Fix{At: t.Stop.At, TS: t.Stop.Last, Accuracy: t.Stop.Best}, t.GapTo
-	slices.SortFunc(fixes, func(a, b presence.Fix) int { return cmp.Compare(a.TS, b.TS) })
+	fixes, newest, end := t.unordered, model.Fix{At: t.Stop.At, TS: t.Stop.Last, Accuracy: t.Stop.Best}, t.GapTo
+	slices.SortFunc(fixes, func(a, b model.Fix) int { return cmp.Compare(a.TS, b.TS) })
 	t.unordered, t.orderAt = nil, 0
-	if missed := slices.DeleteFunc(slices.Clone(fixes), func(f presence.Fix) bool { return f.TS <= t.GapFrom || f.TS >= end }); len(missed) > 0 {
+	if missed := slices.DeleteFunc(slices.Clone(fixes), func(f model.Fix) bool { return f.TS <= t.GapFrom || f.TS >= end }); len(missed) > 0 {
 		for i := range t.Fences {
 			f := &t.Fences[i]
 			if f.Shares, f.Assumed = f.GapShares, false; f.Pending >= end {
 				f.Pending, f.Due = 0, 0
 			}
 		}
-		t.Stop, t.GapTo = presence.Stop{Last: t.GapFrom}, 0
+		t.Stop, t.GapTo = model.Stop{Last: t.GapFrom}, 0
 		for i := range missed {
-			t.follow(&missed[i], presence.NoRegion)
+			t.follow(&missed[i], model.NoRegion)
 		}
 		t.passTime(end)
-		t.apply(&newest, presence.NoRegion)
+		t.apply(&newest, model.NoRegion)
 	}
 	for i := range fixes {
-		t.follow(&fixes[i], presence.NoRegion)
+		t.follow(&fixes[i], model.NoRegion)
 	}
 }

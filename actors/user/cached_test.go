@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -68,7 +69,7 @@ func TestU14_EntryHoldsWhereTheUserIs(t *testing.T) {
 // V9: phones give an accuracy below 0 with a position that is not valid.
 func TestU6_APositionThatIsNotValidMovesNoPin(t *testing.T) {
 	tw, c, home := cachedPair(t)
-	tw.fix("bob", geo.Offset(home, 5000, 0), accuracy(presence.MaxAccuracy))
+	tw.fix("bob", geo.Offset(home, 5000, 0), accuracy(model.MaxAccuracy))
 	e, _ := c.Get(tw.world.Now, "bob")
 	require.Equal(t, geo.Offset(home, 500, 0), e.At)
 }
@@ -76,7 +77,7 @@ func TestU6_APositionThatIsNotValidMovesNoPin(t *testing.T) {
 // S7: a Redis may write what it holds to a disk.
 func TestU14_EntryTellsNoMoreThanEverybodyMayKnow(t *testing.T) {
 	tw, c, home := cachedPair(t)
-	entry := func() presence.Entry {
+	entry := func() model.Entry {
 		e, ok := c.Get(tw.world.Now, "bob")
 		require.True(t, ok, "a ghost is in it too, for its home")
 		return e
@@ -125,7 +126,7 @@ func TestU14_ConnectedWithoutAPositionIsListed(t *testing.T) {
 }
 
 // batchNoConn reports a first fix over HTTP.
-func (tw *town) batchNoConn(name presence.PublicID, change func(*presence.Fix)) {
+func (tw *town) batchNoConn(name presence.PublicID, change func(*model.Fix)) {
 	tw.fix(name, point(tw.t, 37.5, 127), change)
 }
 
@@ -172,7 +173,7 @@ func TestU14_CacheThatKeepsNothingMakesNoLoop(t *testing.T) {
 
 func TestU14_SupersededGoesWithoutAWord(t *testing.T) {
 	tw, c, home := cachedPair(t)
-	later := presence.Entry{User: "bob", Session: tw.inspect("bob").Session + 1, First: true}
+	later := model.Entry{User: "bob", Session: tw.inspect("bob").Session + 1, First: true}
 	c.Put(tw.world.Now, later)
 	tw.fix("bob", geo.Offset(home, 510, 0))
 	tw.told("bob", "close 4200")
@@ -196,11 +197,11 @@ func TestU14_SupersededIsForEarlierSessionsOnly(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			tw, c, home := cachedPair(t)
 			first := tw.inspect("bob").Session
-			c.Put(tw.world.Now, presence.Entry{User: "bob", Session: first + 1, First: true})
+			c.Put(tw.world.Now, model.Entry{User: "bob", Session: first + 1, First: true})
 			watch := tw.world.Watch
 			tw.world.Watch = func(from actors.Address, e *actors.Effect) {
 				tw.world.Faults.Delay = 0
-				if e.Kind == actors.Cache && e.Value.(*presence.Entry).Session == first {
+				if e.Kind == actors.Cache && e.Value.(*model.Entry).Session == first {
 					tw.world.Faults.Delay = 5 * time.Minute // for the answer to this
 				}
 				watch(from, e)
@@ -275,8 +276,8 @@ func TestU14_EntryCostsOneAllocationAReport(t *testing.T) {
 		cfg.Cached = cached
 		now := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 		core := user.New(&cfg, 1, 7)
-		fixes := make([]presence.Fix, 1)
-		report := &actors.Report{Batch: &presence.Batch{User: 1, Device: "phone", Fixes: fixes}}
+		fixes := make([]model.Fix, 1)
+		report := &actors.Report{Batch: &model.Batch{User: 1, Device: "phone", Fixes: fixes}}
 		var out actors.Outbox
 		step := func(m actors.Message) {
 			core.Step(now, m, &out)
@@ -284,7 +285,7 @@ func TestU14_EntryCostsOneAllocationAReport(t *testing.T) {
 		}
 		fix := func() {
 			now = now.Add(time.Second)
-			fixes[0] = presence.Fix{At: geo.Offset(point(t, 37.5, 127), float64(fixes[0].Seq), 0), Seq: fixes[0].Seq + 1, TS: presence.Millis(now.UnixMilli())}
+			fixes[0] = model.Fix{At: geo.Offset(point(t, 37.5, 127), float64(fixes[0].Seq), 0), Seq: fixes[0].Seq + 1, TS: presence.Millis(now.UnixMilli())}
 			step(report)
 		}
 		fix()
@@ -324,11 +325,11 @@ func TestU14_ViewsEqualTheTwinsThroughTheCache(t *testing.T) {
 // listing is what a scene with a cache knows besides.
 type listing struct {
 	cache      *actorstest.Cache
-	sessions   map[presence.UserID]presence.Session // of the life that runs, or ran last
-	latest     presence.Session                     // given to anybody
-	superseded map[presence.UserID]bool             // has met a later session, and is told so
-	disturbed  bool                                 // the cache is not as users know it
-	leftOver   bool                                 // it was away when somebody signed off
+	sessions   map[presence.UserID]model.Session // of the life that runs, or ran last
+	latest     model.Session                     // given to anybody
+	superseded map[presence.UserID]bool          // has met a later session, and is told so
+	disturbed  bool                              // the cache is not as users know it
+	leftOver   bool                              // it was away when somebody signed off
 
 	lost, away, moved int
 }
@@ -338,10 +339,10 @@ func (s *scene) useCache() {
 	s.cfg.Cached = true
 	s.cache = &actorstest.Cache{TTL: s.cfg.StaleAfter, Name: func(id presence.UserID) presence.PublicID { return s.people[id-1].public }}
 	s.world.Cache = s.cache
-	s.sessions, s.superseded = map[presence.UserID]presence.Session{}, map[presence.UserID]bool{}
+	s.sessions, s.superseded = map[presence.UserID]model.Session{}, map[presence.UserID]bool{}
 	s.world.Factory = func(to actors.Address, now time.Time) actors.Core {
 		id := presence.UserID(to.ID)
-		s.latest = max(s.latest+1, presence.Session(now.UnixMicro()))
+		s.latest = max(s.latest+1, model.Session(now.UnixMicro()))
 		s.sessions[id] = s.latest
 		s.superseded[id] = false
 		s.published.begins(id)
@@ -367,7 +368,7 @@ func (s *scene) disturb(p *person) {
 		s.away++
 	case 3:
 		s.latest++
-		s.cache.Put(s.world.Now, presence.Entry{User: p.public, Session: s.latest})
+		s.cache.Put(s.world.Now, model.Entry{User: p.public, Session: s.latest})
 	default:
 		return
 	}
@@ -402,7 +403,7 @@ func (s *scene) watchEntry(p *person, e *actors.Effect) {
 	case actors.Uncache: // it leaves by itself, and has not heard of the later session
 		s.superseded[p.id] = false
 	case actors.Close:
-		if e.Code == presence.Moved && !s.superseded[p.id] {
+		if e.Code == model.Moved && !s.superseded[p.id] {
 			s.fail("%s: closed with %d", p.public, e.Code)
 		}
 	case actors.Stop:

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/domain/revision"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -47,14 +48,14 @@ func (t *turn) carried() *actors.Carried {
 }
 
 // resumeWaits completes the pending crossings of a list from the store, which has no Fence.Wait.
-func (t *turn) resumeWaits(w *presence.Watchlist) {
+func (t *turn) resumeWaits(w *model.Watchlist) {
 	for i := range w.Fences {
 		f := &w.Fences[i]
 		switch {
-		case f.Pending == 0 || f.Side == presence.UnknownSide:
+		case f.Pending == 0 || f.Side == model.UnknownSide:
 			f.Pending, f.Due, f.Wait = 0, 0, 0
 		case f.Wait == 0:
-			if f.Side == presence.Outside && f.SavedDue == 0 {
+			if f.Side == model.Outside && f.SavedDue == 0 {
 				f.Due = f.Pending + t.usualWait(f)
 			} else if f.Due == 0 {
 				f.Due = f.Pending + strayFactor*t.usualWait(f)
@@ -67,7 +68,7 @@ func (t *turn) resumeWaits(w *presence.Watchlist) {
 func (t *turn) carriedFriend(f *friend) actors.CarriedFriend {
 	c := actors.CarriedFriend{User: f.id(), Node: f.node, Share: t.shareOf(f.id(), f.mode()), Rev: f.rev, GraceEnds: t.graceEndFor(f.id())}
 	if f.has(spoke) {
-		c.Version = presence.Version(f.versionHigh)<<32 | presence.Version(f.versionLow)
+		c.Version = model.Version(f.versionHigh)<<32 | model.Version(f.versionLow)
 	}
 	if f.has(near) {
 		shown := f.slot.shown.Copy()
@@ -81,13 +82,13 @@ func (t *turn) carriedFriend(f *friend) actors.CarriedFriend {
 }
 
 // shareOf is the share with a friend (0 = everyone) whose present mode is given, with its end.
-func (s *State) shareOf(id presence.UserID, mode presence.Mode) presence.Share {
+func (s *State) shareOf(id presence.UserID, mode presence.Mode) model.Share {
 	if s.extra != nil {
 		if i := slices.IndexFunc(s.extra.ends, func(e shareEnd) bool { return e.friend == id }); i >= 0 {
 			return s.extra.ends[i].share
 		}
 	}
-	return presence.Share{Mode: mode}
+	return model.Share{Mode: mode}
 }
 
 // takeOver continues with the friend table of the previous home, and greets everybody in it.
@@ -101,7 +102,7 @@ func (t *turn) takeOver(c *actors.Carried) {
 	t.all = c.All.At(t.now)
 	t.setEnd(0, c.All)
 	if a := c.Area; a != nil {
-		t.area = &area{where: presence.ResumeWhereabouts(slices.Clone(a.Places), a.Dwell), shown: a.Shown, coarse: a.Coarse, heard: a.Heard, stray: a.Stray, next: a.Next, unsaved: a.Unsaved, on: a.On}
+		t.area = &area{where: model.ResumeWhereabouts(slices.Clone(a.Places), a.Dwell), shown: a.Shown, coarse: a.Coarse, heard: a.Heard, stray: a.Stray, next: a.Next, unsaved: a.Unsaved, on: a.On}
 	}
 	if a := t.area; a != nil && a.shown != nil {
 		a.taken = a.shown.TS

@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -26,9 +27,9 @@ func TestU6_ServersClockSetBackFreezesNobody(t *testing.T) {
 
 func TestU6_FixesSentAgainByAFastClockAreNotNewer(t *testing.T) {
 	tw, home := pairOf(t, 1000)
-	fast := func(seq uint64, at geo.Point) presence.Fix {
+	fast := func(seq uint64, at geo.Point) model.Fix {
 		now := presence.Millis(tw.world.Now.UnixMilli())
-		return presence.Fix{At: at, Seq: seq, TS: now + 50_000, Sent: now + 50_000}
+		return model.Fix{At: at, Seq: seq, TS: now + 50_000, Sent: now + 50_000}
 	}
 	five := fast(5, home)
 	tw.batch("bob", five)
@@ -53,9 +54,9 @@ func TestU6_FixesSentAgainByAFastClockAreNotNewer(t *testing.T) {
 // TestU6_ClockThatLeaptAheadAndCameBack: owntracks/ios#628. Many clients take seq
 // from the clock too.
 func TestU6_ClockThatLeaptAheadAndCameBack(t *testing.T) {
-	at := func(tw *town, ahead time.Duration, seq uint64, where geo.Point) presence.Fix {
+	at := func(tw *town, ahead time.Duration, seq uint64, where geo.Point) model.Fix {
 		now := presence.Millis(tw.world.Now.UnixMilli())
-		fix := presence.Fix{At: where, Seq: seq, TS: now, Sent: now + presence.Millis(ahead.Milliseconds())}
+		fix := model.Fix{At: where, Seq: seq, TS: now, Sent: now + presence.Millis(ahead.Milliseconds())}
 		if seq == 0 {
 			fix.Seq = uint64(fix.Sent / 1000)
 		}
@@ -92,7 +93,7 @@ func TestU6_WhatCameBeforeARestartCountsAsThen(t *testing.T) {
 	tw, home := pairOf(t, 1000)
 	before := func(metres float64) {
 		heard := presence.Millis(tw.world.Now.UnixMilli()) - 9*60_000
-		m := user.NewReport(&presence.Batch{User: tw.id("bob"), Device: "tracker", Fixes: []presence.Fix{{At: geo.Offset(home, metres, 0), Seq: 1, TS: heard}}})
+		m := user.NewReport(&model.Batch{User: tw.id("bob"), Device: "tracker", Fixes: []model.Fix{{At: geo.Offset(home, metres, 0), Seq: 1, TS: heard}}})
 		m.Heard = heard
 		tw.world.Start(tw.at("bob"), m)
 		tw.wait(time.Second)
@@ -131,7 +132,7 @@ func TestU9_WhoLeavesIsGoneAfterTheGraceWhateverCameBefore(t *testing.T) {
 		old := tw.connect("bob", "phone")
 		tw.fix("bob", home)
 		conn := tw.connect("bob", "phone")
-		tw.world.Send(tw.at("bob"), &actors.Report{Batch: &presence.Batch{Device: "phone", Conn: old, Fixes: []presence.Fix{{At: home, Seq: 99, TS: presence.Millis(tw.world.Now.UnixMilli())}}}})
+		tw.world.Send(tw.at("bob"), &actors.Report{Batch: &model.Batch{Device: "phone", Conn: old, Fixes: []model.Fix{{At: home, Seq: 99, TS: presence.Millis(tw.world.Now.UnixMilli())}}}})
 		tw.disconnect("bob", conn)
 		tw.wait(31 * time.Second)
 		tw.told("ann", "enter bob 0 m", "gone bob offline")
@@ -139,7 +140,7 @@ func TestU9_WhoLeavesIsGoneAfterTheGraceWhateverCameBefore(t *testing.T) {
 	t.Run("a tracker over HTTP keeps the user present when a phone has come and gone", func(t *testing.T) {
 		tw := start()
 		tracker := func() {
-			tw.world.Start(tw.at("bob"), &actors.Report{Batch: &presence.Batch{Device: "tracker", Conn: presence.FirstWaiter + 7, Fixes: []presence.Fix{{At: home, Seq: 1, TS: presence.Millis(tw.world.Now.UnixMilli())}}}})
+			tw.world.Start(tw.at("bob"), &actors.Report{Batch: &model.Batch{Device: "tracker", Conn: model.FirstWaiter + 7, Fixes: []model.Fix{{At: home, Seq: 1, TS: presence.Millis(tw.world.Now.UnixMilli())}}}})
 		}
 		tracker()
 		conn := tw.connect("bob", "phone")
@@ -177,7 +178,7 @@ func TestErasedWhileConnectingIsSentAway(t *testing.T) {
 	var out actors.Outbox
 	now := time.Unix(1000, 0)
 	core.Step(now, &actors.Attach{Conn: 7, Device: "phone"}, &out)
-	core.Step(now, &actors.Report{Batch: &presence.Batch{Device: "phone", Conn: 7, Fixes: []presence.Fix{{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}}}}, &out)
+	core.Step(now, &actors.Report{Batch: &model.Batch{Device: "phone", Conn: 7, Fixes: []model.Fix{{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}}}}, &out)
 	out.Reset()
 	core.Step(now, &actors.FriendsLoaded{Gone: true}, &out)
 	require.Equal(t, "close conn=7 4001\nstop\n", out.String())
@@ -192,7 +193,7 @@ func TestU10_StoreOutdoesAChangeFromBefore(t *testing.T) {
 	for _, rev := range []uint64{12, 11} {
 		for _, side := range [][2]presence.PublicID{{"ann", "bob"}, {"bob", "ann"}} {
 			tw.world.Send(tw.at(side[0]), &actors.FriendChanged{
-				Friendship: presence.Friendship{Friend: tw.id(side[1]), Rev: rev}, Friends: rev == 11, Reason: presence.Left,
+				Friendship: model.Friendship{Friend: tw.id(side[1]), Rev: rev}, Friends: rev == 11, Reason: model.Left,
 			})
 		}
 		tw.wait(time.Second)
@@ -224,5 +225,5 @@ func (n noFriends) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
 }
 
 func (n noFriends) LoadFriend(_, friend presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{Friendship: presence.Friendship{Friend: friend, Rev: n.revs}}
+	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend, Rev: n.revs}}
 }

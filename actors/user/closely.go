@@ -2,13 +2,14 @@ package user
 
 import (
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // DeviceState is one device of a user.
 type DeviceState struct {
-	Device presence.DeviceID
-	Conn   presence.ConnID // 0 = not connected
+	Device model.DeviceID
+	Conn   model.ConnID    // 0 = not connected
 	Last   presence.Millis // time of its newest fix; 0 = none
 	Leads  bool            // the user's position follows it
 	Rule   string          // the rule that has let it lead, or has last refused it; "" = none has

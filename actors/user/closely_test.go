@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -49,7 +50,7 @@ func TestInspectCloselySaysHowFriendsStand(t *testing.T) {
 		require.Equal(t, presence.Exact, f.Mine)
 	}
 	require.Len(t, s.Devices, 2)
-	require.Equal(t, presence.DeviceID("phone"), s.Devices[0].Device)
+	require.Equal(t, model.DeviceID("phone"), s.Devices[0].Device)
 	require.Equal(t, tw.phones["ann"], s.Devices[0].Conn)
 	require.NotZero(t, s.Devices[0].Last)
 	require.Equal(t, user.DeviceState{Device: "watch"}, s.Devices[1], "it is not connected and has sent nothing")

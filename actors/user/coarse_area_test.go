@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,7 +22,7 @@ type withLastCell struct {
 
 func (l withLastCell) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
 	m := l.Loader.LoadFriends(id)
-	m.Places = []presence.Place{{Cell: l.cell}}
+	m.Places = []model.Place{{Cell: l.cell}}
 	return m
 }
 
@@ -69,8 +70,8 @@ func TestU26_TheFirstAreaDoesNotRevealADistanceWithinCells(t *testing.T) {
 		// The good fix defers the coarse one within twice this accuracy.
 		metres := float32(geo.Distance(first, second) / 2)
 		tw.batch("bob",
-			presence.Fix{At: good, Seq: 10, TS: now - 10_000, Accuracy: 10},
-			presence.Fix{At: coarse, Seq: 11, TS: now, Accuracy: metres})
+			model.Fix{At: good, Seq: 10, TS: now - 10_000, Accuracy: 10},
+			model.Fix{At: coarse, Seq: 11, TS: now, Accuracy: metres})
 		tw.look(true)
 		tw.wait(time.Second)
 		return tw.screen.view["bob"].Position.At

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -40,7 +41,7 @@ func TestU23_CoarsePhonesAreInTheFarList(t *testing.T) {
 					require.InDelta(t, apart, pin.Distance, 1)
 					if bobIsCoarse {
 						require.Equal(t, acc, pin.Position.Accuracy)
-						require.GreaterOrEqual(t, presence.FarError(&pin), float64(acc))
+						require.GreaterOrEqual(t, model.FarError(&pin), float64(acc))
 					}
 					tw.told("ann")
 					tw.told("bob")
@@ -64,7 +65,7 @@ func TestU23_APhoneThatTurnsCoarse(t *testing.T) {
 	tw.fix("bob", there, accuracy(2500))
 	pin := tw.screen.view["bob"]
 	require.Equal(t, there, pin.Position.At)
-	require.EqualValues(t, 2500, presence.FarError(&pin))
+	require.EqualValues(t, 2500, model.FarError(&pin))
 
 	tw.fix("ann", geo.Offset(there, 100_000, 0), accuracy(2500))
 	require.InDelta(t, 100_000, tw.screen.view["bob"].Distance, 1)
@@ -87,7 +88,7 @@ func TestU23_AnAreaOfACoarseFix(t *testing.T) {
 			require.Equal(t, presence.AreaGrid.Snap(there), pin.Position.At)
 			require.Equal(t, presence.Area, pin.Position.Precision)
 			require.EqualValues(t, 3000, pin.Position.Accuracy)
-			require.Greater(t, presence.FarError(&pin), 3000.)
+			require.Greater(t, model.FarError(&pin), 3000.)
 			tw.told("ann")
 		})
 	}

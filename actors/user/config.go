@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -43,7 +44,7 @@ type Config struct {
 	// Feed: positions are published to the location feed.
 	Feed bool
 	// Strangers are the rules by which users meet strangers; nil = they do not.
-	Strangers *presence.Strangers
+	Strangers *model.Strangers
 
 	// RoomsShared: a room may be served by another node, which the ledger names.
 	RoomsShared bool
@@ -102,7 +103,7 @@ func (c Config) Validate() error {
 	}
 	fault(!(c.Radius >= MinRadius), "radius is %v m; the least is %d", c.Radius, MinRadius)
 	fault(!(c.MaxRadius >= c.Radius), "max radius is %v m, below the radius", c.MaxRadius)
-	fault(presence.ExitRadius(c.MaxRadius) > farthest, "max radius is %v m; its exit radius may be %d at most", c.MaxRadius, farthest)
+	fault(model.ExitRadius(c.MaxRadius) > farthest, "max radius is %v m; its exit radius may be %d at most", c.MaxRadius, farthest)
 	fault(c.StaleAfter < time.Millisecond, "stale after is %v; the least is 1ms", c.StaleAfter)
 	fault(c.Grace < 0, "grace is negative")
 	fault(c.LastKnown < 0, "last known is negative")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -30,7 +31,7 @@ func newDot(t *testing.T, radius float32) *dot {
 }
 
 // next reports bob 30 s later, some metres north of home.
-func (d *dot) next(north float64, metres float32, change ...func(*presence.Fix)) {
+func (d *dot) next(north float64, metres float32, change ...func(*model.Fix)) {
 	d.wait(29 * time.Second)
 	d.still("ann")
 	d.fix("bob", geo.Offset(d.home, north, 0), append(change, accuracy(metres))...)
@@ -47,7 +48,7 @@ func (d *dot) shows(north float64) *presence.Position {
 func TestU7_ARoughFixDoesNotReplaceAGoodOneThatItAgreesWith(t *testing.T) {
 	for north, metres := range map[float64]float32{600: 800, 400: 300, 2500: 3000} {
 		d := newDot(t, 300)
-		d.next(north, metres, func(f *presence.Fix) { f.Battery = 0.1 })
+		d.next(north, metres, func(f *model.Fix) { f.Battery = 0.1 })
 		require.EqualValues(t, float32(0.1), d.shows(0).Battery)
 		d.next(5, 20)
 		for range 30 {
@@ -74,7 +75,7 @@ func TestU7_ARoughFixIsShown(t *testing.T) {
 			d.shows(600)
 		},
 		"sooner if the device is moving": func(d *dot) {
-			d.next(300, 10, func(f *presence.Fix) { f.Speed = 10 })
+			d.next(300, 10, func(f *model.Fix) { f.Speed = 10 })
 			d.next(600, 800)
 			d.shows(300)
 			d.next(900, 800)
@@ -84,8 +85,8 @@ func TestU7_ARoughFixIsShown(t *testing.T) {
 		"as late from another device that takes the lead": func(d *dot) {
 			conn := d.connect("bob", "page")
 			d.world.Send(d.at("bob"), &actors.TakeLead{Device: "page"})
-			fix := presence.Fix{At: geo.Offset(d.home, 600, 0), Seq: 1, TS: presence.Millis(d.world.Now.UnixMilli()), Accuracy: 800}
-			d.world.Send(d.at("bob"), &actors.Report{Batch: &presence.Batch{Device: "page", Conn: conn, Fixes: []presence.Fix{fix}}})
+			fix := model.Fix{At: geo.Offset(d.home, 600, 0), Seq: 1, TS: presence.Millis(d.world.Now.UnixMilli()), Accuracy: 800}
+			d.world.Send(d.at("bob"), &actors.Report{Batch: &model.Batch{Device: "page", Conn: conn, Fixes: []model.Fix{fix}}})
 			d.wait(time.Second)
 			d.shows(0)
 			d.wait(7 * time.Minute)
@@ -125,9 +126,9 @@ func TestU7_AGoodFixInTheSameBacklogCounts(t *testing.T) {
 	d.wait(8 * time.Minute)
 	now := presence.Millis(d.world.Now.UnixMilli())
 	d.batch("bob",
-		presence.Fix{At: geo.Offset(d.home, 10, 0), Seq: 10, TS: now - 60_000, Accuracy: 20},
-		presence.Fix{At: geo.Offset(d.home, 600, 0), Seq: 11, TS: now - 30_000, Accuracy: 800},
-		presence.Fix{At: geo.Offset(d.home, 650, 0), Seq: 12, TS: now, Accuracy: 800})
+		model.Fix{At: geo.Offset(d.home, 10, 0), Seq: 10, TS: now - 60_000, Accuracy: 20},
+		model.Fix{At: geo.Offset(d.home, 600, 0), Seq: 11, TS: now - 30_000, Accuracy: 800},
+		model.Fix{At: geo.Offset(d.home, 650, 0), Seq: 12, TS: now, Accuracy: 800})
 	d.shows(10)
 	d.told("ann")
 }
@@ -136,7 +137,7 @@ func TestU7_AnSOSKeepsARecentGoodFix(t *testing.T) {
 	d := newDot(t, 8000)
 	var recorded *presence.Position
 	d.world.Watch = func(_ actors.Address, e *actors.Effect) {
-		if o, ok := e.Value.(*presence.Observation); ok && o.Kind == presence.SOSAlert {
+		if o, ok := e.Value.(*model.Observation); ok && o.Kind == model.SOSAlert {
 			recorded = o.Fix
 		}
 	}
@@ -148,7 +149,7 @@ func TestU7_AnSOSKeepsARecentGoodFix(t *testing.T) {
 	require.Equal(t, good, own().TS, "when it starts")
 	d.wait(time.Minute)
 	require.Equal(t, geo.Offset(d.home, 600, 0), own().At, "a sender who travels may be there by now")
-	d.world.Send(d.at("bob"), &actors.Result{Request: actors.ReadWatchlist{}, Value: &presence.Watchlist{Rev: 1, SOS: true}})
+	d.world.Send(d.at("bob"), &actors.Result{Request: actors.ReadWatchlist{}, Value: &model.Watchlist{Rev: 1, SOS: true}})
 	d.wait(time.Second)
 	require.Equal(t, d.shows(600).At, recorded.At)
 
@@ -169,7 +170,7 @@ func TestU8_OneMeasurementDoesNotConfirmItself(t *testing.T) {
 	d.wait(30 * time.Second)
 	taken := presence.Millis(d.world.Now.UnixMilli())
 	for range 2 {
-		d.fix("bob", geo.Offset(d.home, 7000, 0), func(f *presence.Fix) { f.TS, f.Sent = taken, taken })
+		d.fix("bob", geo.Offset(d.home, 7000, 0), func(f *model.Fix) { f.TS, f.Sent = taken, taken })
 	}
 	d.shows(0)
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -15,7 +16,7 @@ type Departed struct{ User presence.UserID }
 func (d Departed) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
 	switch m := m.(type) {
 	case *actors.Attach:
-		out.Close(m.Conn, presence.Moved)
+		out.Close(m.Conn, model.Moved)
 	case *actors.Report:
 		out.Call(actors.Forward{User: d.User, Report: m})
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,7 +21,7 @@ type device = position.Device
 // devices lists the user's devices. The list is valid until the set is next changed.
 func (s *State) devices() []device { return s.set.All() }
 
-// lasts is how long the user's last report holds, see presence.Lasts.
+// lasts is how long the user's last report holds, see model.Lasts.
 func (s *State) lasts() presence.Millis {
 	if s.position == nil {
 		return 0
@@ -32,7 +33,7 @@ func (s *State) lasts() presence.Millis {
 // over HTTP makes the user present until it goes stale, and the actor stays longer, so
 // that friends see why and the next report shows how often they come. The last words
 // of a connection that is closed by now change nothing.
-func (t *turn) note(conn presence.ConnID) {
+func (t *turn) note(conn model.ConnID) {
 	switch {
 	case overHTTP(conn):
 		t.trackInRooms()
@@ -44,12 +45,12 @@ func (t *turn) note(conn presence.ConnID) {
 	t.announce()
 }
 
-func overHTTP(conn presence.ConnID) bool { return conn == 0 || conn >= presence.FirstWaiter }
+func overHTTP(conn model.ConnID) bool { return conn == 0 || conn >= model.FirstWaiter }
 
 // trackerQuit is how long the actor stays after a report over HTTP.
 func (s *State) trackerQuit(heard presence.Millis) presence.Millis {
 	stale := millis(s.cfg.StaleAfter)
-	return presence.StaleAt(heard, stale, presence.LongestLasts) + stale/32
+	return model.StaleAt(heard, stale, model.LongestLasts) + stale/32
 }
 
 // quitAfter keeps the user present until at, without any connection.
@@ -88,24 +89,24 @@ func (t *turn) onAttach(m *actors.Attach) {
 	if t.radius != before {
 		full = 0 // everybody's view has changed
 	}
-	t.out.Welcome(m.Conn, &presence.Welcome{Session: t.session, Radius: t.radius, ExitRadius: presence.ExitRadius(t.radius)})
+	t.out.Welcome(m.Conn, &model.Welcome{Session: t.session, Radius: t.radius, ExitRadius: model.ExitRadius(t.radius)})
 	if t.position != nil && !t.settling() {
 		t.pushFull(full)
 	}
 	if d := t.meets(); d != nil && d.shown != nil {
-		t.out.Notify(m.Conn, presence.Notice{Kind: presence.Looked, Lookout: d.shown})
+		t.out.Notify(m.Conn, model.Notice{Kind: model.Looked, Lookout: d.shown})
 	}
 	t.announce()
 }
 
 // disconnect closes a connection that another takes the place of.
-func (t *turn) disconnect(conn presence.ConnID) {
-	t.out.Close(conn, presence.Replaced)
+func (t *turn) disconnect(conn model.ConnID) {
+	t.out.Close(conn, model.Replaced)
 	t.gone(conn)
 }
 
 // gone takes a connection away from its device, if it has one.
-func (t *turn) gone(conn presence.ConnID) bool {
+func (t *turn) gone(conn model.ConnID) bool {
 	for i := range t.devices() {
 		if t.devices()[i].Conn == conn && conn != 0 {
 			t.set.Link(&t.devices()[i], 0)
@@ -162,24 +163,24 @@ func (t *turn) onErased(m *actors.Erased) {
 func (t *turn) vanish() {
 	t.withdrawFeed()
 	for _, conn := range t.Connections() {
-		t.out.Close(conn, presence.Unauthorized)
+		t.out.Close(conn, model.Unauthorized)
 	}
 	t.signOff()
 }
 
 // Snapshot is a copy of a user's state.
 type Snapshot struct {
-	Session     presence.Session
+	Session     model.Session
 	State       presence.State
 	Heard       presence.Millis // 0 = never
 	Reported    presence.Millis // like Heard, but also counts reports that have not renewed the position
 	Area        AreaLook
-	Near        []presence.Near
+	Near        []model.Near
 	Online      int // friends who are online
 	InRange     int // of them, those who follow or are followed
 	Connections int
 	Radius      float32 // metres
-	Strangers   *presence.Lookout
+	Strangers   *model.Lookout
 	Resuming    bool // the user has just changed homes, and Near is incomplete
 	Tracked     bool // a device reports over HTTP
 
@@ -199,7 +200,7 @@ func (t *turn) onInspect(m *actors.Inspect) {
 		heard, still = reported, false
 	}
 	if heard != 0 {
-		state = presence.StateAt(t.now, heard, still, millis(t.cfg.StaleAfter), t.lasts())
+		state = model.StateAt(t.now, heard, still, millis(t.cfg.StaleAfter), t.lasts())
 	}
 	t.expireFriends()
 	s := Snapshot{

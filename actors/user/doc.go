@@ -14,7 +14,7 @@
 // Invariants, at rest (no message under way) unless said otherwise:
 //
 //	U1  A friend is in the view iff both share as Mutual asks, or the friend did
-//	    within Grace, both have a position, the friend's last report holds (presence.StateAt: for StaleAfter,
+//	    within Grace, both have a position, the friend's last report holds (model.StateAt: for StaleAfter,
 //	    or longer if their device reports seldom), and the distance is at
 //	    most the viewer's radius, or at most its exit radius if the friend was in
 //	    the view already.
@@ -27,7 +27,7 @@
 //	    clients are shown is a function of the told cell and of what the user
 //	    reported until the last tick (presence.AreaTick): no report has an effect of
 //	    its own. Who rests is told in one cell, the same each time that they come
-//	    there, also after a restart (presence.Whereabouts).
+//	    there, also after a restart (model.Whereabouts).
 //	U5  Always: a user is told nothing about somebody farther away than the quiet
 //	    zone demands, and no pair within either exit radius is unknown to either.
 //	U6  Only a fix that is newer than the device's last one moves the user, and it keeps

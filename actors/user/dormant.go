@@ -3,6 +3,8 @@ package user
 import (
 	"math"
 
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -13,7 +15,7 @@ import (
 type dormant struct {
 	user, versionLow uint32
 	versionHigh      uint16
-	node             presence.Node
+	node             mesh.Node
 	rough            roughness
 	at, told         roughPoint
 }
@@ -65,7 +67,7 @@ func (s *State) confirm(f *friend) {
 	}
 }
 
-func (s *State) ownExit() uint16 { return exitSteps(presence.ExitRadius(s.radius)) }
+func (s *State) ownExit() uint16 { return exitSteps(model.ExitRadius(s.radius)) }
 
 // packs reports whether friends may become dormant now.
 func (s *State) packs() bool {

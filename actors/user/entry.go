@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -29,7 +30,7 @@ func (e *entryState) unseenFriends(m *actors.FriendsLoaded) *actors.FriendsLoade
 		return m
 	}
 	unseen := *m
-	unseen.Friends = slices.DeleteFunc(slices.Clone(m.Friends), func(f presence.Friendship) bool { return f.Rev <= e.readAsOf })
+	unseen.Friends = slices.DeleteFunc(slices.Clone(m.Friends), func(f model.Friendship) bool { return f.Rev <= e.readAsOf })
 	return &unseen
 }
 
@@ -88,8 +89,8 @@ func (t *turn) cache(first bool) { t.out.Cache(t.entry(first)) }
 
 // entry says at which node the user is, and where, no closer than everybody may know:
 // it is shown to nobody, but a Redis may keep it on a disk.
-func (t *turn) entry(first bool) *presence.Entry {
-	e := &presence.Entry{User: t.public(), Session: t.session, Lasts: t.lasts(), First: first}
+func (t *turn) entry(first bool) *model.Entry {
+	e := &model.Entry{User: t.public(), Session: t.session, Lasts: t.lasts(), First: first}
 	if p := t.position; p != nil && t.cachesPosition() {
 		e.At, e.TS, e.Accuracy, e.Located = p.At, p.TS, p.Accuracy, true
 		if t.meets() != nil {
@@ -115,14 +116,14 @@ func (t *turn) entry(first bool) *presence.Entry {
 // cachesPosition reports whether the entry may hold the position. Renewing an entry must
 // not keep a stale position in Redis.
 func (t *turn) cachesPosition() bool {
-	stale := t.cfg.Routed && t.now >= presence.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts())
+	stale := t.cfg.Routed && t.now >= model.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts())
 	return t.modeToAll() != presence.None && !t.id.Guest() && !stale && !t.marked(late)
 }
 
 // delist takes the entry back.
 func (t *turn) delist() {
 	if t.listed || t.cfg.Routed && t.public() != "" { // the claim wrote one
-		t.out.Uncache(&presence.Entry{User: t.public(), Session: t.session})
+		t.out.Uncache(&model.Entry{User: t.public(), Session: t.session})
 	}
 }
 
@@ -137,7 +138,7 @@ func (t *turn) onSuperseded(m *actors.Superseded) {
 		t.forwardPosition(m.Session)
 	}
 	t.said++
-	displaced := &actors.Displaced{From: t.id, Version: presence.Version(t.session) + presence.Version(t.said)}
+	displaced := &actors.Displaced{From: t.id, Version: model.Version(t.session) + model.Version(t.said)}
 	for i := range t.everyone() {
 		t.out.Send(t.active[i].address(), displaced)
 	}
@@ -146,16 +147,16 @@ func (t *turn) onSuperseded(m *actors.Superseded) {
 }
 
 // foreignSocket is the connection of a forwarded position. Unlike HTTP, it does not prolong the session.
-const foreignSocket = presence.FirstWaiter - 1
+const foreignSocket = model.FirstWaiter - 1
 
 // forwardPosition gives a later session the position that it may have missed. In a partition,
 // both sessions get reports, and the one that survives need not have had the last.
-func (t *turn) forwardPosition(later presence.Session) {
+func (t *turn) forwardPosition(later model.Session) {
 	leader := t.set.Leader()
 	// Any other position has come from the store, or is not where the device is now.
 	reported := leader != nil && t.position != nil && !t.marked(restored|late) && !t.set.Recalled() && !t.set.Superseded()
 	if began := presence.Millis(later / 1000); reported && t.heard > began {
-		b := &presence.Batch{User: t.id, Device: leader.ID, Conn: foreignSocket, Fixes: []presence.Fix{position.FixOf(t.position)}, Received: presence.Micros(t.now) * 1000}
+		b := &model.Batch{User: t.id, Device: leader.ID, Conn: foreignSocket, Fixes: []model.Fix{position.FixOf(t.position)}, Received: presence.Micros(t.now) * 1000}
 		t.out.Call(actors.Forward{User: t.id, Report: NewReport(b)})
 	}
 }
@@ -188,13 +189,13 @@ func (s *State) lookedAt() presence.Millis { return presence.Millis(s.looked) * 
 func (t *turn) handOver() {
 	t.disappear()
 	for _, conn := range t.Connections() {
-		t.out.Close(conn, presence.Moved)
+		t.out.Close(conn, model.Moved)
 	}
 	t.out.Stop()
 }
 
 // locate asks who of friends is online.
-func (t *turn) locate(friends []presence.Friendship) {
+func (t *turn) locate(friends []model.Friendship) {
 	ids := make([]presence.UserID, len(friends))
 	for i := range friends {
 		ids[i] = friends[i].Friend

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -23,12 +24,12 @@ const (
 type farView struct {
 	pins     map[presence.UserID]*pin // the friends subscribed to
 	awaited  int                      // pins without a reply
-	conns    []presence.ConnID        // have the list, and are pushed its changes
-	joining  []presence.ConnID        // wait for the full list
+	conns    []model.ConnID           // have the list, and are pushed its changes
+	joining  []model.ConnID           // wait for the full list
 	asks     []actors.Ask             // likewise
 	settleBy presence.Millis          // when their wait ends at the latest
 	renewAt  presence.Millis
-	change   presence.Change // of this turn
+	change   model.Change // of this turn
 	last     lastPins
 }
 
@@ -75,16 +76,16 @@ func (t *turn) openFar() *farView {
 	return x.far
 }
 
-func (t *turn) stopFar(conn presence.ConnID) {
+func (t *turn) stopFar(conn model.ConnID) {
 	if t.extra != nil && t.extra.far != nil {
-		t.extra.far.dropConns(func(c presence.ConnID) bool { return c == conn })
+		t.extra.far.dropConns(func(c model.ConnID) bool { return c == conn })
 	}
 }
 
 func (t *turn) onWatchFar(m *actors.WatchFar) {
 	t.stopFar(m.Conn)
 	if !m.On {
-		t.out.Push(m.Conn, &presence.Change{Far: &presence.Change{Full: true}})
+		t.out.Push(m.Conn, &model.Change{Far: &model.Change{Full: true}})
 		return
 	}
 	v := t.openFar()
@@ -106,7 +107,7 @@ func (t *turn) onListFriends(m *actors.ListFriends) {
 	v.asks = append(v.asks, m.Ask)
 }
 
-func (v *farView) dropConns(drop func(presence.ConnID) bool) {
+func (v *farView) dropConns(drop func(model.ConnID) bool) {
 	v.conns, v.joining = slices.DeleteFunc(v.conns, drop), slices.DeleteFunc(v.joining, drop)
 }
 
@@ -122,7 +123,7 @@ func (t *turn) finishFar(m actors.Message) {
 	if v == nil {
 		return
 	}
-	v.dropConns(func(conn presence.ConnID) bool {
+	v.dropConns(func(conn model.ConnID) bool {
 		return !slices.ContainsFunc(t.devices(), func(d device) bool { return d.Conn == conn })
 	})
 	t.reviewPins(v, m)
@@ -150,9 +151,9 @@ func (t *turn) pushFar(v *farView) {
 		return
 	}
 	change := v.change
-	v.change = presence.Change{}
+	v.change = model.Change{}
 	for _, conn := range v.conns {
-		t.out.Push(conn, &presence.Change{Far: &change})
+		t.out.Push(conn, &model.Change{Far: &change})
 	}
 }
 
@@ -169,7 +170,7 @@ func (t *turn) settleFar(v *farView) {
 		return
 	}
 	for _, conn := range v.joining {
-		t.out.Push(conn, &presence.Change{Far: &presence.Change{Full: true, Near: t.appendPins(nil, v)}})
+		t.out.Push(conn, &model.Change{Far: &model.Change{Full: true, Near: t.appendPins(nil, v)}})
 	}
 	for _, ask := range v.asks {
 		t.replyFriends(v, ask)
@@ -197,5 +198,5 @@ func (t *turn) closeFar() {
 
 func (t *turn) newSubscribe() *actors.Subscribe {
 	t.said++
-	return &actors.Subscribe{From: t.id, Version: presence.Version(t.session) + presence.Version(t.said)}
+	return &actors.Subscribe{From: t.id, Version: model.Version(t.session) + model.Version(t.said)}
 }

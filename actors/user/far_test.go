@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,10 +18,10 @@ import (
 type farTown struct {
 	*town
 	home, away geo.Point
-	screen     client          // ann's far view
-	gone       []presence.Gone // from it
-	pushes     int             // to it
-	sent       int             // messages between actors
+	screen     client       // ann's far view
+	gone       []model.Gone // from it
+	pushes     int          // to it
+	sent       int          // messages between actors
 }
 
 func newFarTown(t *testing.T) *farTown {
@@ -90,15 +91,15 @@ func TestU19_NoMessagesWhileNobodyLooks(t *testing.T) {
 
 func TestU19_PinsAreRemovedAtOnce(t *testing.T) {
 	for name, c := range map[string]struct {
-		reason presence.Reason
+		reason model.Reason
 		cause  func(*farTown)
 	}{
-		"viewer hides": {presence.Hidden, func(tw *farTown) { tw.share("ann", "bob", presence.None, 0) }},
-		"comes near":   {presence.Away, func(tw *farTown) { tw.fix("bob", tw.home) }},
-		"unfriended": {presence.Unfriended, func(tw *farTown) {
-			tw.world.Send(tw.at("ann"), &actors.FriendChanged{Friendship: presence.Friendship{Friend: tw.id("bob"), Rev: 9}, Reason: presence.Unfriended})
+		"viewer hides": {model.Hidden, func(tw *farTown) { tw.share("ann", "bob", presence.None, 0) }},
+		"comes near":   {model.Away, func(tw *farTown) { tw.fix("bob", tw.home) }},
+		"unfriended": {model.Unfriended, func(tw *farTown) {
+			tw.world.Send(tw.at("ann"), &actors.FriendChanged{Friendship: model.Friendship{Friend: tw.id("bob"), Rev: 9}, Reason: model.Unfriended})
 		}},
-		"stale": {presence.Silent, func(tw *farTown) {
+		"stale": {model.Silent, func(tw *farTown) {
 			tw.still("bob")
 			tw.wait(tw.cfg.StaleAfter - time.Second)
 			require.Equal(tw.t, presence.Idle, tw.screen.view["bob"].Position.State)
@@ -109,7 +110,7 @@ func TestU19_PinsAreRemovedAtOnce(t *testing.T) {
 			tw := newFarTown(t)
 			tw.look(true)
 			c.cause(tw)
-			require.Equal(t, []presence.Gone{{User: "bob", Reason: c.reason}}, tw.gone)
+			require.Equal(t, []model.Gone{{User: "bob", Reason: c.reason}}, tw.gone)
 			require.Empty(t, tw.screen.view)
 		})
 	}
@@ -135,7 +136,7 @@ func TestU19_HidingLooksLikeGoingOffline(t *testing.T) {
 			tw.wait(end.Sub(tw.world.Now) - 5*time.Millisecond)
 			require.Equal(t, 1, tw.pushes)
 			tw.wait(10 * time.Millisecond)
-			require.Equal(t, []presence.Gone{{User: "bob", Reason: presence.Left}}, tw.gone)
+			require.Equal(t, []model.Gone{{User: "bob", Reason: model.Left}}, tw.gone)
 		})
 	}
 }
@@ -157,7 +158,7 @@ func TestU19_TheFriendsNodeMustAllowIt(t *testing.T) {
 	off.Far = false
 	tw.world.Crash(tw.at("bob"))
 	tw.world.Factory = func(to actors.Address, now time.Time) actors.Core {
-		return user.New(&off, presence.UserID(to.ID), presence.Session(now.UnixMicro()))
+		return user.New(&off, presence.UserID(to.ID), model.Session(now.UnixMicro()))
 	}
 	tw.look(true)
 	tw.fix("bob", tw.away) // the greeting carries a position
@@ -169,13 +170,13 @@ func TestU19_TheFriendsNodeMustAllowIt(t *testing.T) {
 // farScene adds clients who watch far friends to a random world.
 type farScene struct {
 	*scene
-	screens map[presence.ConnID]*client
+	screens map[model.ConnID]*client
 	checked map[presence.Mode]int         // pins compared; under None, friends who hide
 	faded   map[fadingPin]presence.Millis // when it was first seen although the friend hides
 }
 
 type fadingPin struct {
-	conn   presence.ConnID
+	conn   model.ConnID
 	friend presence.UserID
 }
 
@@ -183,7 +184,7 @@ func TestU19_PinsEqualTheTwinsInRandomWorlds(t *testing.T) {
 	first, count := worlds(t)
 	checked := map[presence.Mode]int{}
 	for seed := first; seed < first+(count+9)/10; seed++ {
-		s := farScene{newScene(seed), map[presence.ConnID]*client{}, checked, map[fadingPin]presence.Millis{}}
+		s := farScene{newScene(seed), map[model.ConnID]*client{}, checked, map[fadingPin]presence.Millis{}}
 		s.cfg.Far, s.world.Tracing = true, count == 1
 		s.world.Faults.Drop /= 10 // each loss causes two resyncs, which lose more
 		if seed%2 == 0 {
@@ -266,7 +267,7 @@ func evenIfCoarse(p *person) *person {
 }
 
 // checkFading requires that the pin of a friend who hides lasts no longer than the grace.
-func (s farScene) checkFading(conn presence.ConnID, viewer, friend *person, shown bool) {
+func (s farScene) checkFading(conn model.ConnID, viewer, friend *person, shown bool) {
 	key, now := fadingPin{conn, friend.id}, s.now()
 	switch first, known := s.faded[key]; {
 	case !shown || !friend.located || s.mode(friend, viewer, now) != presence.None:
@@ -278,7 +279,7 @@ func (s farScene) checkFading(conn presence.ConnID, viewer, friend *person, show
 	}
 }
 
-func (s farScene) comparePin(viewer, friend *person, pin *presence.Near) {
+func (s farScene) comparePin(viewer, friend *person, pin *model.Near) {
 	mode, at := s.mode(friend, viewer, s.now()), friend.at
 	if mode == presence.Area {
 		at = s.cores[friend.id].ShownCell()

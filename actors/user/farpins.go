@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -22,8 +23,8 @@ type pin struct {
 	live           *presence.Position // position, from when it was last found to hold; else nil
 	liveHeard      presence.Millis
 	awaited        bool
-	shown          presence.Near // what clients have; without a Position, nothing
-	shownFrom      geo.Point     // where the user was then
+	shown          model.Near // what clients have; without a Position, nothing
+	shownFrom      geo.Point  // where the user was then
 }
 
 func (s *State) pinOf(id presence.UserID) *pin {
@@ -39,7 +40,7 @@ func (t *turn) movePin(m *actors.Told) {
 		p.heard, p.fadesAt = m.Heard, 0
 		if !samePosition(p.position, m.Position) {
 			p.position = m.Position
-			if t.last != nil && t.now >= presence.StaleAt(m.Heard, millis(t.cfg.StaleAfter), m.Position.Lasts) {
+			if t.last != nil && t.now >= model.StaleAt(m.Heard, millis(t.cfg.StaleAfter), m.Position.Lasts) {
 				t.rereadLastPins(t.extra.far)
 			}
 		}
@@ -47,10 +48,10 @@ func (t *turn) movePin(m *actors.Told) {
 }
 
 // dropPin removes a friend from the far view.
-func (t *turn) dropPin(id presence.UserID, reason presence.Reason) {
+func (t *turn) dropPin(id presence.UserID, reason model.Reason) {
 	if p := t.pinOf(id); p != nil {
 		v := t.extra.far
-		if reason == presence.Left {
+		if reason == model.Left {
 			t.keepPin(v, id, p)
 		}
 		v.hide(p, reason)
@@ -88,10 +89,10 @@ func (t *turn) reviewPin(v *farView, f *friend, renew bool) {
 	case f == nil, !t.ready:
 		return
 	case t.cfg.Mutual && t.shareWith(f) == presence.None:
-		t.dropPin(f.id(), presence.Hidden)
+		t.dropPin(f.id(), model.Hidden)
 		return
 	case f.has(hides) && !t.fadePin(v.pins[f.id()]), !f.has(hides | knows):
-		t.dropPin(f.id(), presence.Left)
+		t.dropPin(f.id(), model.Left)
 		return
 	}
 	p := v.pins[f.id()]
@@ -122,7 +123,7 @@ func (t *turn) fadePin(p *pin) bool {
 }
 
 func (t *turn) placePin(v *farView, f *friend, p *pin) {
-	expires := min(p.confirmedUntil, presence.StaleAt(p.heard, millis(t.cfg.StaleAfter), p.position.Lasts))
+	expires := min(p.confirmedUntil, model.StaleAt(p.heard, millis(t.cfg.StaleAfter), p.position.Lasts))
 	if t.now < expires {
 		p.live, p.liveHeard = p.position, p.heard
 		t.wakeBy(expires)
@@ -131,9 +132,9 @@ func (t *turn) placePin(v *farView, f *friend, p *pin) {
 	}
 	switch {
 	case f.has(near):
-		v.hide(p, presence.Away)
+		v.hide(p, model.Away)
 	case t.now >= expires:
-		v.hide(p, presence.Silent)
+		v.hide(p, model.Silent)
 	case p.shown.Position == nil && t.precise() && !f.vague() && t.to(f) <= float64(t.radius) && (!t.cfg.Mutual || t.modeTo(f) != presence.None): // about to enter the near view
 	default:
 		v.show(p, t.standpoint())
@@ -145,7 +146,7 @@ func (v *farView) show(p *pin, from geo.Point) {
 		return
 	}
 	at := p.position.At
-	item := presence.Near{Position: p.position, Distance: float32(geo.Distance(from, at)), Bearing: float32(geo.Bearing(from, at))}
+	item := model.Near{Position: p.position, Distance: float32(geo.Distance(from, at)), Bearing: float32(geo.Bearing(from, at))}
 	if from == (geo.Point{}) {
 		item.Distance, item.Bearing = presence.Unset(), presence.Unset()
 	}
@@ -155,10 +156,10 @@ func (v *farView) show(p *pin, from geo.Point) {
 	v.change.Near = append(v.change.Near, item)
 }
 
-func (v *farView) hide(p *pin, reason presence.Reason) {
+func (v *farView) hide(p *pin, reason model.Reason) {
 	if p.shown.Position != nil {
-		v.change.Gone = append(v.change.Gone, presence.Gone{User: p.shown.Position.User, Reason: reason})
-		p.shown = presence.Near{}
+		v.change.Gone = append(v.change.Gone, model.Gone{User: p.shown.Position.User, Reason: reason})
+		p.shown = model.Near{}
 	}
 }
 
@@ -170,7 +171,7 @@ func (v *farView) stopWaiting(p *pin) {
 }
 
 // appendPins appends the visible pins in order of user id.
-func (s *State) appendPins(list []presence.Near, v *farView) []presence.Near {
+func (s *State) appendPins(list []model.Near, v *farView) []model.Near {
 	ids := slices.AppendSeq(slices.Collect(maps.Keys(v.pins)), maps.Keys(v.last.byFriend))
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {

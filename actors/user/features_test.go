@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -85,7 +86,7 @@ func TestU13_AnAbandonedReadEndsItsBackoff(t *testing.T) {
 	loaded := &actors.FriendsLoaded{Self: "ann"}
 	failure := []actors.Message{
 		&actors.Told{From: 2, Node: 3, Version: 1, Kind: actors.NoPosition},
-		&actors.FriendLoaded{Friendship: presence.Friendship{Friend: 2}, Err: errors.New("the store is down")},
+		&actors.FriendLoaded{Friendship: model.Friendship{Friend: 2}, Err: errors.New("the store is down")},
 	}
 	for name, c := range map[string]struct{ before, after []actors.Message }{
 		"alone":           {[]actors.Message{loaded, &actors.Located{}}, []actors.Message{&died}},
@@ -99,8 +100,8 @@ func TestU13_AnAbandonedReadEndsItsBackoff(t *testing.T) {
 					s.Step(now, m, new(actors.Outbox))
 				}
 			}
-			fix := presence.Fix{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}
-			step(&actors.Report{Batch: &presence.Batch{User: 1, Fixes: []presence.Fix{fix}}})
+			fix := model.Fix{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}
+			step(&actors.Report{Batch: &model.Batch{User: 1, Fixes: []model.Fix{fix}}})
 			step(c.before...)
 			step(failure...)
 			require.EqualValues(t, 1, s.extra.failures)

@@ -1,10 +1,13 @@
 package user
 
-import "github.com/kith-nearby/kith/presence"
+import (
+	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/presence"
+)
 
 // feedState is what waits to be published to the location feed.
 type feedState struct {
-	firstFeed *presence.FeedPosition // the newest live fix while the settings are being loaded
+	firstFeed *model.FeedPosition // the newest live fix while the settings are being loaded
 }
 
 func (f *feedState) empty() bool { return f.firstFeed == nil }
@@ -17,7 +20,7 @@ func (t *turn) feedMode() presence.Mode {
 	if t.extra != nil {
 		for _, end := range t.extra.ends {
 			if end.friend == 0 { // a report may overtake the Tick that ends the share
-				return presence.Tighter(t.modeToAll(), end.share.At(t.now))
+				return model.Tighter(t.modeToAll(), end.share.At(t.now))
 			}
 		}
 	}
@@ -26,14 +29,14 @@ func (t *turn) feedMode() presence.Mode {
 
 // feedFix publishes a fix that has moved the user, or keeps it until the settings are known.
 // A fix that is not live comes from an earlier session, which has published it.
-func (t *turn) feedFix(fix *presence.Fix, live bool) {
+func (t *turn) feedFix(fix *model.Fix, live bool) {
 	switch {
 	case !t.ready:
 		if t.more().firstFeed = nil; live {
-			t.extra.firstFeed = &presence.FeedPosition{User: t.id, At: fix.At, TS: fix.TS}
+			t.extra.firstFeed = &model.FeedPosition{User: t.id, At: fix.At, TS: fix.TS}
 		}
 	case live && t.feedMode() == presence.Exact:
-		t.out.Call(&presence.FeedPosition{User: t.id, Name: string(t.public()), At: fix.At, TS: fix.TS})
+		t.out.Call(&model.FeedPosition{User: t.id, Name: string(t.public()), At: fix.At, TS: fix.TS})
 	}
 }
 
@@ -60,7 +63,7 @@ func (t *turn) feedArea() {
 		t.areaShown() // calls feedArea again when the cell is known
 	default:
 		shown := t.area.shown
-		t.out.Call(&presence.FeedPosition{User: t.id, Name: string(t.public()), At: shown.At, TS: shown.TS, Precision: presence.Area})
+		t.out.Call(&model.FeedPosition{User: t.id, Name: string(t.public()), At: shown.At, TS: shown.TS, Precision: presence.Area})
 	}
 }
 
@@ -70,7 +73,7 @@ func (t *turn) setAll(mode presence.Mode) {
 	if t.all = mode; mode == before {
 		return
 	}
-	if presence.Tighter(mode, before) == mode {
+	if model.Tighter(mode, before) == mode {
 		t.withdrawFeed()
 	}
 	t.feedArea()
@@ -79,6 +82,6 @@ func (t *turn) setAll(mode presence.Mode) {
 // withdrawFeed discards a position that is still queued for a slow server.
 func (t *turn) withdrawFeed() {
 	if t.cfg.Feed {
-		t.out.Call(&presence.FeedWithdrawal{User: t.id})
+		t.out.Call(&model.FeedWithdrawal{User: t.id})
 	}
 }

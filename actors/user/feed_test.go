@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -27,7 +28,7 @@ type feedUser struct {
 func newFeedUser(t *testing.T, id presence.UserID) *feedUser {
 	u := &feedUser{cfg: user.Default(), centre: presence.AreaGrid.Snap(point(t, 47, 9)), now: time.Date(2031, 5, 5, 6, 1, 0, 0, time.UTC)}
 	u.cfg.Feed = true
-	u.core = user.New(&u.cfg, id, presence.Session(u.now.UnixMicro()))
+	u.core = user.New(&u.cfg, id, model.Session(u.now.UnixMicro()))
 	return u
 }
 
@@ -36,9 +37,9 @@ func (u *feedUser) step(m actors.Message) (fed string) {
 	u.core.Step(u.now, m, &out)
 	for _, e := range out.Effects {
 		switch v := e.Value.(type) {
-		case *presence.FeedPosition:
+		case *model.FeedPosition:
 			fed += fmt.Sprintf("%s %s %.0f;", v.Name, v.Precision, geo.Distance(u.centre, v.At))
-		case *presence.FeedWithdrawal:
+		case *model.FeedWithdrawal:
 			fed += "withdraw;"
 		case *actors.Remembering:
 			fed += u.step(&actors.Remembered{})
@@ -53,17 +54,17 @@ func (u *feedUser) in(d time.Duration) presence.Millis {
 
 func (u *feedUser) report(metres float64) *actors.Report {
 	u.now, u.seq = u.now.Add(10*time.Second), u.seq+1
-	fix := presence.Fix{At: geo.Offset(u.centre, metres, 0), Seq: u.seq, TS: u.in(0)}
-	return &actors.Report{Batch: &presence.Batch{Device: "phone", Received: presence.Micros(u.now.UnixMicro()), Fixes: []presence.Fix{fix}}}
+	fix := model.Fix{At: geo.Offset(u.centre, metres, 0), Seq: u.seq, TS: u.in(0)}
+	return &actors.Report{Batch: &model.Batch{Device: "phone", Received: presence.Micros(u.now.UnixMicro()), Fixes: []model.Fix{fix}}}
 }
 
 func (u *feedUser) fix(metres float64) string { return u.step(u.report(metres)) }
 
 func (u *feedUser) load(mode presence.Mode, rev uint64) string {
-	return u.step(&actors.FriendsLoaded{Self: "ann", AsOf: 1, All: presence.Share{Mode: mode}, AllRev: rev}) + u.step(&actors.Located{})
+	return u.step(&actors.FriendsLoaded{Self: "ann", AsOf: 1, All: model.Share{Mode: mode}, AllRev: rev}) + u.step(&actors.Located{})
 }
 
-func (u *feedUser) share(s presence.Share) string {
+func (u *feedUser) share(s model.Share) string {
 	u.seq++
 	return u.step(&actors.ShareChanged{Share: s, Rev: u.seq})
 }
@@ -89,13 +90,13 @@ func TestU20_FirstFixWaitsForTheSettings(t *testing.T) {
 		require.Empty(t, u.step(&actors.Resync{})+u.load(mode, 1), "a resync repeats nothing")
 	}
 	u := newFeedUser(t, 1)
-	require.Equal(t, "withdraw;", u.fix(10)+u.share(presence.Share{Mode: presence.None})+u.load(presence.Exact, 0), "hiding overtakes the load")
+	require.Equal(t, "withdraw;", u.fix(10)+u.share(model.Share{Mode: presence.None})+u.load(presence.Exact, 0), "hiding overtakes the load")
 }
 
 func TestU20_Hiding(t *testing.T) {
 	u := onlineFeedUser(t)
-	require.Equal(t, "withdraw;", u.share(presence.Share{Mode: presence.None}))
-	require.Empty(t, u.fix(20)+u.tick(5*time.Minute)+u.share(presence.Share{}), "a hidden fix is not published later")
+	require.Equal(t, "withdraw;", u.share(model.Share{Mode: presence.None}))
+	require.Empty(t, u.fix(20)+u.tick(5*time.Minute)+u.share(model.Share{}), "a hidden fix is not published later")
 	require.Equal(t, "ann exact 30;", u.fix(30))
 	require.Equal(t, "withdraw;", u.step(&actors.Resync{})+u.load(presence.None, 100)+u.fix(40), "hidden through another node")
 	require.Equal(t, "withdraw;", onlineFeedUser(t).step(&actors.Erased{}))
@@ -103,17 +104,17 @@ func TestU20_Hiding(t *testing.T) {
 
 func TestU20_TimedShareEndsBeforeItsTick(t *testing.T) {
 	u := onlineFeedUser(t)
-	require.Equal(t, "ann exact 20;", u.share(presence.Share{Until: u.in(15 * time.Second), Then: presence.None})+u.fix(20))
+	require.Equal(t, "ann exact 20;", u.share(model.Share{Until: u.in(15 * time.Second), Then: presence.None})+u.fix(20))
 	require.Empty(t, u.fix(30))
 	require.Equal(t, "withdraw;", u.tick(0))
 }
 
 func TestU20_AreaFollowsTicks(t *testing.T) {
 	u := onlineFeedUser(t)
-	require.Equal(t, "withdraw;ann area 0;", u.share(presence.Share{Mode: presence.Area}))
+	require.Equal(t, "withdraw;ann area 0;", u.share(model.Share{Mode: presence.Area}))
 	require.Empty(t, u.fix(400)+u.fix(900)+u.fix(1100), "the time of the crossing is not revealed")
 	require.Equal(t, "ann area 1005;", u.tick(5*time.Minute), "the centre of the next cell")
-	require.Equal(t, "withdraw;", u.fix(1200)+u.share(presence.Share{Mode: presence.None})+u.tick(5*time.Minute))
+	require.Equal(t, "withdraw;", u.fix(1200)+u.share(model.Share{Mode: presence.None})+u.tick(5*time.Minute))
 }
 
 func TestU20_OnlyLiveFixesOfUsers(t *testing.T) {
@@ -135,5 +136,5 @@ func TestU20_OnlyLiveFixesOfUsers(t *testing.T) {
 
 	u = newFeedUser(t, 1)
 	u.cfg.Feed = false
-	require.Empty(t, u.fix(10)+u.load(presence.Exact, 0)+u.fix(20)+u.share(presence.Share{Mode: presence.Area}))
+	require.Empty(t, u.fix(10)+u.load(presence.Exact, 0)+u.fix(20)+u.share(model.Share{Mode: presence.Area}))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -22,14 +23,14 @@ func TestU28_ALateFirstFixReachesTheFriendsOfAnEarlierRead(t *testing.T) {
 		out.Reset()
 		s.Step(now, m, out)
 	}
-	friends := []presence.Friendship{{Friend: old, Rev: 1}, {Friend: recent, Rev: 9}}
+	friends := []model.Friendship{{Friend: old, Rev: 1}, {Friend: recent, Rev: 9}}
 	step(0, &actors.Attach{Conn: 1, Device: "phone"})
 	step(time.Second, &actors.Tick{})
-	step(0, &actors.FriendsLoaded{Self: "ann", Friends: friends[:1], AsOf: 8, Lead: &presence.Lead{User: 1}})
+	step(0, &actors.FriendsLoaded{Self: "ann", Friends: friends[:1], AsOf: 8, Lead: &model.Lead{User: 1}})
 
-	fix := presence.Fix{Seq: 1, At: geo.Point{Lat: 525e6, Lng: 134e6}, TS: presence.Millis(now.Add(time.Minute).UnixMilli()), Accuracy: 10}
-	step(time.Hour, NewReport(&presence.Batch{User: 1, Device: "phone", Conn: 1, Fixes: []presence.Fix{fix}}))
-	step(0, &actors.FriendsLoaded{Self: "ann", Friends: friends, AsOf: 13, Lead: &presence.Lead{User: 1}})
+	fix := model.Fix{Seq: 1, At: geo.Point{Lat: 525e6, Lng: 134e6}, TS: presence.Millis(now.Add(time.Minute).UnixMilli()), Accuracy: 10}
+	step(time.Hour, NewReport(&model.Batch{User: 1, Device: "phone", Conn: 1, Fixes: []model.Fix{fix}}))
+	step(0, &actors.FriendsLoaded{Self: "ann", Friends: friends, AsOf: 13, Lead: &model.Lead{User: 1}})
 	step(0, &actors.Located{Asked: []presence.UserID{old, recent}, Online: []presence.UserID{old, recent}})
 
 	shown := map[presence.UserID]bool{}
@@ -44,24 +45,24 @@ func TestU28_ALateFirstFixReachesTheFriendsOfAnEarlierRead(t *testing.T) {
 // A message about a later change can overtake the one about a new friend.
 func TestU28_TheRecordDoesNotCountAnOvertakenFriendshipAsOld(t *testing.T) {
 	cfg, now, out := Default(), time.UnixMilli(1_800_000_000_137), new(actors.Outbox)
-	s, stored := New(&cfg, 1, 1), new(presence.Lead)
+	s, stored := New(&cfg, 1, 1), new(model.Lead)
 	step := func(m actors.Message) {
 		now = now.Add(time.Second)
 		out.Reset()
 		s.Step(now, m, out)
 		for _, e := range out.Effects {
-			if lead, ok := e.Value.(*presence.Lead); ok {
+			if lead, ok := e.Value.(*model.Lead); ok {
 				stored = lead
 			}
 		}
 	}
-	fix := presence.Fix{Seq: 1, At: geo.Point{Lat: 525e6, Lng: 134e6}, TS: presence.Millis(now.UnixMilli()), Accuracy: 10}
-	step(NewReport(&presence.Batch{User: 1, Device: "phone", Fixes: []presence.Fix{fix}}))
-	step(&actors.FriendsLoaded{Self: "ann", AsOf: 8, Lead: &presence.Lead{User: 1}})
+	fix := model.Fix{Seq: 1, At: geo.Point{Lat: 525e6, Lng: 134e6}, TS: presence.Millis(now.UnixMilli()), Accuracy: 10}
+	step(NewReport(&model.Batch{User: 1, Device: "phone", Fixes: []model.Fix{fix}}))
+	step(&actors.FriendsLoaded{Self: "ann", AsOf: 8, Lead: &model.Lead{User: 1}})
 	step(&actors.Located{})
 
-	step(&actors.ShareChanged{Friend: 2, Share: presence.Share{Mode: presence.Area}, Rev: 10})
+	step(&actors.ShareChanged{Friend: 2, Share: model.Share{Mode: presence.Area}, Rev: 10})
 	require.EqualValues(t, 10, stored.Rev)
-	step(&actors.FriendChanged{Friendship: presence.Friendship{Friend: 3, Rev: 9}, Friends: true})
+	step(&actors.FriendChanged{Friendship: model.Friendship{Friend: 3, Rev: 9}, Friends: true})
 	require.EqualValues(t, 8, stored.Rev)
 }

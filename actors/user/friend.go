@@ -5,6 +5,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -19,7 +21,7 @@ type friend struct {
 	versionHigh, exit uint16 // exit: their exit radius in exitSteps, rounded up
 	bits              bits
 	rough             roughness
-	node              presence.Node // where they live
+	node              mesh.Node // where they live
 }
 
 // exitStep is the unit of friend.exit, in metres. Rounding up keeps quiet zones
@@ -69,7 +71,7 @@ func newFriend(id presence.UserID) friend { return friend{user: id} }
 
 // supersedes takes v as the last Version heard if it is later than that. The low
 // 48 bits are kept and compared as serial numbers: a window of four years.
-func (f *friend) supersedes(v presence.Version) bool {
+func (f *friend) supersedes(v model.Version) bool {
 	known := uint64(f.versionHigh)<<32 | uint64(f.versionLow)
 	if f.has(spoke) && int64((uint64(v)-known)<<16) <= 0 {
 		return false

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -143,7 +145,7 @@ func (t *turn) onSought(sync *syncing, m *actors.Located) {
 		offline := !found && !m.Partial && m.Err == nil
 		// After a loss, a friend who has signed off must not leave sooner than one who hides (U9).
 		if offline && !g.afterLoss {
-			t.drop(f, presence.Left)
+			t.drop(f, model.Left)
 			t.looked = max(t.looked, t.second())
 			continue
 		}
@@ -165,7 +167,7 @@ func (t *turn) onLinksBroke(m *actors.LinksBroke) {
 		t.reviewRooms()
 	}
 	t.doubtWaiting(m.With)
-	if !t.anyAt(func(_ presence.UserID, node presence.Node) bool { return m.With.Has(node) }) {
+	if !t.anyAt(func(_ presence.UserID, node mesh.Node) bool { return m.With.Has(node) }) {
 		return
 	}
 	if x := t.extra; x != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -114,7 +115,7 @@ func (t *turn) resume(c *actors.Checkpoint) {
 	}
 	switch {
 	case c.Carried == nil: // an arrival may have been pending
-		t.notePosition(presence.Power{})
+		t.notePosition(model.Power{})
 	case !c.Carried.Settled && c.Carried.Watchlist != nil: // the last report was waiting for friends' answers
 		t.notePosition(c.Carried.Watchlist.Power)
 	}
@@ -189,7 +190,7 @@ func (t *turn) closeReplaced() {
 }
 
 // mobility says whether the user can follow a new connection of device to another node.
-func (t *turn) mobility(id presence.DeviceID) actors.Mobility {
+func (t *turn) mobility(id model.DeviceID) actors.Mobility {
 	switch {
 	case slices.ContainsFunc(t.devices(), func(d device) bool { return d.Conn != 0 && d.ID != id }):
 		return actors.Stay
@@ -215,7 +216,7 @@ func (t *turn) greetingsCrossed() bool {
 	}
 	for i := range t.active {
 		f := &t.active[i]
-		if f.has(knows) && f.has(toldFollows) && !f.has(follows|hides) && !f.vague() && t.to(f) <= float64(presence.ExitRadius(t.radius)) {
+		if f.has(knows) && f.has(toldFollows) && !f.has(follows|hides) && !f.vague() && t.to(f) <= float64(model.ExitRadius(t.radius)) {
 			return true
 		}
 	}
@@ -247,7 +248,7 @@ func (t *turn) checkpoint() *actors.Checkpoint {
 	if p := t.position; p != nil && !t.marked(late) { // the new home would show a late position to everybody
 		fix := position.FixOf(p)
 		if t.precise() && fix.Coarse() {
-			c.Fixes = append(c.Fixes, presence.Fix{At: t.at, TS: t.locatedAt()})
+			c.Fixes = append(c.Fixes, model.Fix{At: t.at, TS: t.locatedAt()})
 		}
 		c.Fixes = append(c.Fixes, fix)
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -19,12 +21,12 @@ func TestCheckpoint_SurvivesAHandover(t *testing.T) {
 	const now = presence.Millis(1_800_000_000_000)
 	precise := geo.Point{Lat: 1e7, Lng: 1e7}
 	want := &actors.Checkpoint{
-		Fixes: []presence.Fix{{At: precise, TS: now - 9000}, {At: geo.Point{Lat: 2e7}, TS: now - 9000, Accuracy: 50_000, Battery: 0.5}},
+		Fixes: []model.Fix{{At: precise, TS: now - 9000}, {At: geo.Point{Lat: 2e7}, TS: now - 9000, Accuracy: 50_000, Battery: 0.5}},
 		Heard: now - 5000, Still: true, Tracked: true, Lasts: 2_700_000, Until: now + 3_600_000, Radius: 500,
 		Devices: []actors.DeviceCheckpoint{{ID: "phone", Seq: 7, Last: now - 9000, Sent: now - 9000, Heard: now - 5000, Every: 900_000}},
 		Near:    []presence.UserID{2, 3},
 	}
-	want.Devices[0].Motion = actors.Motion{Sighting: presence.DeviceSighting{Vouched: now - 5000}, Precise: want.Fixes[0]}
+	want.Devices[0].Motion = actors.Motion{Sighting: model.DeviceSighting{Vouched: now - 5000}, Precise: want.Fixes[0]}
 	s := New(&cfg, 1, 99)
 	s.Step(time.UnixMilli(int64(now)), &actors.Claimed{User: "alice", Session: 42, Resume: want}, new(actors.Outbox))
 	require.EqualValues(t, 42, s.session)
@@ -42,8 +44,8 @@ func TestResume_TheFirstViewWaitsForAFriendWhoMovesToo(t *testing.T) {
 	const now = presence.Millis(1_800_000_000_000)
 	s := New(&cfg, 1, 1)
 	step := func(m actors.Message) { s.Step(time.UnixMilli(int64(now)), m, new(actors.Outbox)) }
-	step(&actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []presence.Fix{{TS: now}}, Heard: now}})
-	step(&actors.FriendsLoaded{Self: "alice", Friends: []presence.Friendship{{Friend: 2, Public: "bob"}}})
+	step(&actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []model.Fix{{TS: now}}, Heard: now}})
+	step(&actors.FriendsLoaded{Self: "alice", Friends: []model.Friendship{{Friend: 2, Public: "bob"}}})
 	step(&actors.Located{Online: []presence.UserID{2}})
 	greeting := actors.Told{From: 2, Version: 1, Answer: true, Heard: now, Position: &presence.Position{User: "bob"}}
 	step(&greeting)
@@ -68,15 +70,15 @@ func move(t *testing.T, old *State, now time.Time) (*State, *actors.Outbox) {
 }
 
 // loggedIn is alice, whose friend 2 is online and far away.
-func loggedIn(now time.Time, share presence.Share) *State {
+func loggedIn(now time.Time, share model.Share) *State {
 	cfg := Default()
 	cfg.Cached, cfg.Routed, cfg.Far, cfg.MaxSpeed = true, true, true, 0
 	s := New(&cfg, 1, 1)
 	for _, m := range []actors.Message{
 		&actors.Attach{Conn: 1, Device: "phone"},
 		reportAt(now, 1, geo.Point{Lat: 1e7}),
-		&actors.FriendsLoaded{Self: "alice", Friends: []presence.Friendship{{Friend: 2, Public: "bob", Mine: share, Rev: 1}}},
-		&actors.Located{Online: []presence.UserID{2}, Nodes: []presence.Node{7}},
+		&actors.FriendsLoaded{Self: "alice", Friends: []model.Friendship{{Friend: 2, Public: "bob", Mine: share, Rev: 1}}},
+		&actors.Located{Online: []presence.UserID{2}, Nodes: []mesh.Node{7}},
 		&actors.Remembered{},
 		farFriend(now, 1),
 	} {
@@ -86,17 +88,17 @@ func loggedIn(now time.Time, share presence.Share) *State {
 }
 
 func reportAt(now time.Time, seq uint64, at geo.Point) *actors.Report {
-	fix := presence.Fix{At: at, Seq: seq, TS: presence.Millis(now.UnixMilli())}
-	return &actors.Report{Batch: &presence.Batch{User: 1, Conn: 1, Device: "phone", Fixes: []presence.Fix{fix}}}
+	fix := model.Fix{At: at, Seq: seq, TS: presence.Millis(now.UnixMilli())}
+	return &actors.Report{Batch: &model.Batch{User: 1, Conn: 1, Device: "phone", Fixes: []model.Fix{fix}}}
 }
 
-func farFriend(now time.Time, v presence.Version) *actors.Told {
+func farFriend(now time.Time, v model.Version) *actors.Told {
 	return &actors.Told{From: 2, Node: 7, Version: v, Radius: 8449, Heard: presence.Millis(now.UnixMilli()), Position: &presence.Position{User: "bob"}}
 }
 
 func TestU22_AMoveShowsAreaFriendsNothingNew(t *testing.T) {
 	now := time.UnixMilli(1_800_000_000_500)
-	s := loggedIn(now, presence.Share{Mode: presence.Area})
+	s := loggedIn(now, model.Share{Mode: presence.Area})
 	shown := s.area.shown.At
 	s.Step(now, reportAt(now, 2, geo.Point{Lat: 1e7 + 2e5}), new(actors.Outbox))
 	s, out := move(t, s, now)
@@ -120,7 +122,7 @@ func TestU22_AMoveShowsAreaFriendsNothingNew(t *testing.T) {
 
 func TestU22_AShareEndsAtTheNewHome(t *testing.T) {
 	now := time.UnixMilli(1_800_000_000_000)
-	s, out := move(t, loggedIn(now, presence.Share{Until: presence.Millis(now.UnixMilli() + 1000), Then: presence.None}), now)
+	s, out := move(t, loggedIn(now, model.Share{Until: presence.Millis(now.UnixMilli() + 1000), Then: presence.None}), now)
 	out.Reset()
 	s.Step(now.Add(time.Second), &actors.Tick{}, out)
 	require.Equal(t, actors.NotShared, out.Effects[0].Message.(*actors.Told).Kind)
@@ -128,8 +130,8 @@ func TestU22_AShareEndsAtTheNewHome(t *testing.T) {
 
 func TestU22_TheGraceOfAHideEndsAtTheNewHome(t *testing.T) {
 	now := time.UnixMilli(1_800_000_000_000)
-	s, _ := move(t, loggedIn(now, presence.Share{}), now)
-	s.Step(now, &actors.ShareChanged{Share: presence.Share{Mode: presence.None}, Rev: 1000}, new(actors.Outbox))
+	s, _ := move(t, loggedIn(now, model.Share{}), now)
+	s.Step(now, &actors.ShareChanged{Share: model.Share{Mode: presence.None}, Rev: 1000}, new(actors.Outbox))
 	s, out := move(t, s, now.Add(10*time.Second))
 	s.Step(now.Add(10*time.Second), &actors.Attach{Conn: 1, Device: "phone"}, out)
 	out.Reset()
@@ -142,7 +144,7 @@ func TestU22_TheGraceOfAHideEndsAtTheNewHome(t *testing.T) {
 
 func TestU22_TheFarListWaitsForTheAnswers(t *testing.T) {
 	now := time.UnixMilli(1_800_000_000_000)
-	s, out := move(t, loggedIn(now, presence.Share{}), now)
+	s, out := move(t, loggedIn(now, model.Share{}), now)
 	s.Step(now, &actors.ListFriends{Ask: 1}, out)
 	for _, m := range []actors.Message{farFriend(now, 2), &actors.Subscribed{From: 2}, farFriend(now, 3)} {
 		s.Step(now, m, out)
@@ -166,10 +168,10 @@ func TestResume_ASlowReadCausesNoIncompleteView(t *testing.T) {
 				s.Step(now, m, new(actors.Outbox))
 			}
 			heard := presence.Millis(now.UnixMilli())
-			step(0, &actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []presence.Fix{{TS: heard}}, Heard: heard}})
+			step(0, &actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []model.Fix{{TS: heard}}, Heard: heard}})
 			step(0, &actors.Attach{Conn: 1, Device: "phone"})
 			step(c.read, &actors.Tick{})
-			step(0, &actors.FriendsLoaded{Self: "alice", Friends: []presence.Friendship{{Friend: 2, Public: "bob"}}})
+			step(0, &actors.FriendsLoaded{Self: "alice", Friends: []model.Friendship{{Friend: 2, Public: "bob"}}})
 			step(0, &actors.Located{Online: []presence.UserID{2}})
 			step(c.wait-time.Second, &actors.Tick{})
 			require.True(t, s.resuming())
@@ -198,10 +200,10 @@ func TestResume_TheFirstViewWaitsForTheRecoveryOfAFriendWhomItMayShow(t *testing
 		step := func(after presence.Millis, m actors.Message) {
 			s.Step(time.UnixMilli(int64(began+after)), m, new(actors.Outbox))
 		}
-		c.from.Fixes, c.from.Heard, c.from.Until = []presence.Fix{{TS: began}}, began, began+millis(cfg.Grace)
+		c.from.Fixes, c.from.Heard, c.from.Until = []model.Fix{{TS: began}}, began, began+millis(cfg.Grace)
 		step(0, &actors.Claimed{User: "alice", Session: 42, Resume: &c.from})
 		step(0, &actors.Attach{Conn: 1, Device: "phone"})
-		step(0, &actors.FriendsLoaded{Self: "alice", Friends: []presence.Friendship{{Friend: 2, Public: "bob"}}})
+		step(0, &actors.FriendsLoaded{Self: "alice", Friends: []model.Friendship{{Friend: 2, Public: "bob"}}})
 		step(0, &actors.Located{Online: []presence.UserID{2}})
 		require.True(t, s.resuming(), name)
 		step(resumeRead, &actors.Tick{})
@@ -223,8 +225,8 @@ func resumedAlice() (s *State, step func(time.Duration, actors.Message) []actors
 		return out.Effects
 	}
 	heard := presence.Millis(now.UnixMilli())
-	step(0, &actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []presence.Fix{{TS: heard}}, Heard: heard, Until: heard + 20_000}})
-	step(0, &actors.FriendsLoaded{Self: "alice", Friends: []presence.Friendship{{Friend: 2, Public: "bob"}}})
+	step(0, &actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []model.Fix{{TS: heard}}, Heard: heard, Until: heard + 20_000}})
+	step(0, &actors.FriendsLoaded{Self: "alice", Friends: []model.Friendship{{Friend: 2, Public: "bob"}}})
 	return s, step
 }
 
@@ -248,7 +250,7 @@ func TestU16_TheEndOfAResumedSessionEndsTheStoredView(t *testing.T) {
 			step(0, located)
 			gone := func(effects []actors.Effect) (friends []presence.UserID) {
 				for _, e := range effects {
-					if change, ok := e.Value.(*presence.Transition); ok && !change.Near {
+					if change, ok := e.Value.(*model.Transition); ok && !change.Near {
 						friends = append(friends, change.Friend)
 					}
 				}
@@ -283,7 +285,7 @@ func TestResume_FriendsKeepALaterPosition(t *testing.T) {
 	}
 	found := func(self presence.PublicID, friend presence.UserID) []actors.Message {
 		return []actors.Message{
-			&actors.FriendsLoaded{Self: self, Friends: []presence.Friendship{{Friend: friend, Public: "friend"}}},
+			&actors.FriendsLoaded{Self: self, Friends: []model.Friendship{{Friend: friend, Public: "friend"}}},
 			&actors.Located{Online: []presence.UserID{friend}},
 		}
 	}
@@ -301,7 +303,7 @@ func TestResume_FriendsKeepALaterPosition(t *testing.T) {
 	require.Equal(t, lost, exchange(step(alice, found("alice", 2)...)))
 
 	alice = New(&cfg, 1, 1)
-	step(alice, &actors.Claimed{User: "alice", Session: 1e6, Resume: &actors.Checkpoint{Fixes: []presence.Fix{{At: before, TS: now - 30_000}}, Heard: now - 30_000}})
+	step(alice, &actors.Claimed{User: "alice", Session: 1e6, Resume: &actors.Checkpoint{Fixes: []model.Fix{{At: before, TS: now - 30_000}}, Heard: now - 30_000}})
 	require.Equal(t, lost, exchange(step(alice, found("alice", 2)...)))
 	require.Equal(t, lost, exchange(step(alice, &actors.Attach{Conn: 1, Device: "phone"}, &actors.Rest{Conn: 1, Device: "phone"})), "an acknowledged fix is not sent again")
 
@@ -319,16 +321,16 @@ func TestHandover_TheOlderConnectionIsReplacedIfTheClaimIsNoticedFirst(t *testin
 	for name, c := range map[string]struct {
 		after time.Duration
 		then  actors.Message
-		conn  presence.ConnID
-		want  presence.CloseCode
+		conn  model.ConnID
+		want  model.CloseCode
 	}{
-		"during the move":          {time.Second, &actors.Tick{}, 1, presence.Replaced},
-		"after the move failed":    {time.Minute, &actors.Tick{}, 1, presence.Moved},
-		"after a newer connection": {time.Second, &actors.Attach{Conn: 2, Device: "phone"}, 2, presence.Moved},
+		"during the move":          {time.Second, &actors.Tick{}, 1, model.Replaced},
+		"after the move failed":    {time.Minute, &actors.Tick{}, 1, model.Moved},
+		"after a newer connection": {time.Second, &actors.Attach{Conn: 2, Device: "phone"}, 2, model.Moved},
 	} {
 		t.Run(name, func(t *testing.T) {
 			now := time.UnixMilli(1_800_000_000_500)
-			s := loggedIn(now, presence.Share{})
+			s := loggedIn(now, model.Share{})
 			var offered, out actors.Outbox
 			s.Step(now, &actors.Offer{Ask: 1, Device: "phone"}, &offered)
 			require.Equal(t, actors.MoveNow, offered.Effects[0].Value)
@@ -348,10 +350,10 @@ func TestU29_CrowdedServersDoNotDelayAResumedView(t *testing.T) {
 	cfg.Cached, cfg.Routed, cfg.Crowded = true, true, crowdedUntil(now+60_000)
 	s := New(&cfg, 1, 1)
 	step := func(m actors.Message) { s.Step(time.UnixMilli(int64(now)), m, new(actors.Outbox)) }
-	step(&actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []presence.Fix{{TS: now}}, Heard: now, CutOff: true}})
+	step(&actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []model.Fix{{TS: now}}, Heard: now, CutOff: true}})
 	require.True(t, (&turn{State: s, now: now}).checkpoint().CutOff, "a further move keeps it")
 	step(&actors.Attach{Conn: 1, Device: "phone"})
-	step(&actors.FriendsLoaded{Self: "alice", Friends: []presence.Friendship{{Friend: 2}}})
+	step(&actors.FriendsLoaded{Self: "alice", Friends: []model.Friendship{{Friend: 2}}})
 	step(&actors.Located{Online: []presence.UserID{2}})
 	require.True(t, s.resuming())
 	now += 30_000
@@ -368,7 +370,7 @@ func TestHandOver_KeepsADepartureThatWaitsForFriends(t *testing.T) {
 	cfg := Default()
 	cfg.Cached, cfg.Routed = true, true
 	now, school := time.UnixMilli(1_800_000_000_000), geo.Point{Lat: 1e7}
-	fence := presence.Fence{ID: "school", At: school, Radius: 150, Rev: 2, Side: presence.Inside, TS: presence.Millis(now.UnixMilli()) - 60_000}
+	fence := model.Fence{ID: "school", At: school, Radius: 150, Rev: 2, Side: model.Inside, TS: presence.Millis(now.UnixMilli()) - 60_000}
 	walking := reportAt(now, 1, geo.Offset(school, 400, 0))
 	walking.Batch.Fixes[0].Speed = 1.5
 	s := New(&cfg, 1, 1)
@@ -376,22 +378,22 @@ func TestHandOver_KeepsADepartureThatWaitsForFriends(t *testing.T) {
 		&actors.Attach{Conn: 1, Device: "phone"},
 		walking,
 		&actors.FriendsLoaded{
-			Self: "alice", AsOf: 2, Lead: &presence.Lead{}, Friends: []presence.Friendship{{Friend: 2, Public: "bob", Rev: 1}},
-			Watchlist: &presence.Watchlist{Rev: 2, Fences: []presence.Fence{fence}},
+			Self: "alice", AsOf: 2, Lead: &model.Lead{}, Friends: []model.Friendship{{Friend: 2, Public: "bob", Rev: 1}},
+			Watchlist: &model.Watchlist{Rev: 2, Fences: []model.Fence{fence}},
 		},
-		&actors.Located{Online: []presence.UserID{2}, Nodes: []presence.Node{7}},
+		&actors.Located{Online: []presence.UserID{2}, Nodes: []mesh.Node{7}},
 	} {
 		s.Step(now, m, new(actors.Outbox))
 	}
-	require.Equal(t, presence.Inside, s.watching().Fences[0].Side)
+	require.Equal(t, model.Inside, s.watching().Fences[0].Side)
 
 	s, out := move(t, s, now)
 	s.Step(now, &actors.Attach{Conn: 2, Device: "phone"}, out)
 	s.Step(now.Add(time.Second), farFriend(now, 1), out)
 	s.Step(now.Add(3*time.Minute), &actors.Rest{Conn: 2, Device: "phone"}, out)
 	departed := slices.ContainsFunc(out.Effects, func(e actors.Effect) bool {
-		o, ok := e.Value.(*presence.Observation)
-		return ok && o.Kind == presence.PlaceAlert && !o.Stays
+		o, ok := e.Value.(*model.Observation)
+		return ok && o.Kind == model.PlaceAlert && !o.Stays
 	})
 	require.True(t, departed)
 }

@@ -5,10 +5,11 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
-var devices = []presence.DeviceID{"phone", "watch", "desk"}
+var devices = []model.DeviceID{"phone", "watch", "desk"}
 
 // happen lets one random thing happen to p.
 func (s *scene) happen(p *person) {
@@ -77,7 +78,7 @@ func (s *scene) connect(p *person) {
 	if old := p.conns[device]; old != nil {
 		delete(p.conns, device)
 	}
-	c := &client{conn: s.conns, owner: p, radius: radius, view: map[presence.PublicID]presence.Near{}}
+	c := &client{conn: s.conns, owner: p, radius: radius, view: map[presence.PublicID]model.Near{}}
 	s.clients[c.conn] = c
 	s.world.Start(actors.User(p.id), &actors.Attach{Conn: c.conn, Device: device, Radius: radius})
 	p.conns[device] = c
@@ -104,17 +105,17 @@ func (s *scene) disconnect(p *person) {
 }
 
 // from notes that device reports, and returns its connection.
-func (s *scene) from(p *person, device presence.DeviceID) presence.ConnID {
+func (s *scene) from(p *person, device model.DeviceID) model.ConnID {
 	if before := p.reports[device]; before != 0 {
 		p.pause = max(p.pause, s.now()-before)
 	}
 	p.reports[device] = s.now()
-	conn := presence.ConnID(0)
+	conn := model.ConnID(0)
 	if c := p.conns[device]; c != nil {
 		conn = c.conn
 	} else {
 		stale := presence.Millis(s.cfg.StaleAfter.Milliseconds())
-		p.quit = max(p.quit, s.now()+max(stale, presence.LongestLasts)+stale/32)
+		p.quit = max(p.quit, s.now()+max(stale, model.LongestLasts)+stale/32)
 	}
 	return conn
 }
@@ -128,7 +129,7 @@ func (s *scene) report(p *person, at geo.Point) {
 		s.endRadius(p)
 	}
 	p.seq++
-	fix := presence.Fix{At: at, Seq: p.seq, TS: s.now(), Sent: s.now(), Accuracy: 10, Speed: 3, Heading: 90, Battery: 0.5, Altitude: presence.Unset()}
+	fix := model.Fix{At: at, Seq: p.seq, TS: s.now(), Sent: s.now(), Accuracy: 10, Speed: 3, Heading: 90, Battery: 0.5, Altitude: presence.Unset()}
 	late := false
 	switch s.rng.IntN(12) {
 	case 0:
@@ -151,14 +152,14 @@ func (s *scene) report(p *person, at geo.Point) {
 		}
 		heard := p.heard
 		s.reported(p, at, fix.Coarse(), since, fix.TS, s.now())
-		if s.now()-fix.TS >= presence.Ahead {
+		if s.now()-fix.TS >= model.Ahead {
 			p.heard = max(heard, fix.TS)
 		}
 		if !p.jumped && !fix.Coarse() {
 			p.fixed = fix.TS
 		}
 	}
-	s.world.Start(actors.User(p.id), &actors.Report{Batch: &presence.Batch{User: p.id, Device: device, Conn: conn, Fixes: []presence.Fix{fix}}})
+	s.world.Start(actors.User(p.id), &actors.Report{Batch: &model.Batch{User: p.id, Device: device, Conn: conn, Fixes: []model.Fix{fix}}})
 }
 
 func (s *scene) rest(p *person) {
@@ -197,13 +198,13 @@ func (s *scene) tell(p *person, m actors.Message, now bool) {
 	s.world.Later(actors.User(p.id), m)
 }
 
-func (s *scene) someShare(p *person, before presence.Share) presence.Share {
+func (s *scene) someShare(p *person, before model.Share) model.Share {
 	until := presence.Millis(0)
 	if s.rng.IntN(3) == 0 {
 		until = s.now() + presence.Millis(1+s.rng.IntN(60_000))
 	}
-	before = presence.Share{Mode: before.At(s.now())}
-	share := presence.NewShare(presence.Mode(s.rng.IntN(3)), until, nil, before)
+	before = model.Share{Mode: before.At(s.now())}
+	share := model.NewShare(presence.Mode(s.rng.IntN(3)), until, nil, before)
 	if until != 0 && share.Mode > share.Then {
 		p.ends = append(p.ends, until)
 	}
@@ -228,7 +229,7 @@ func (s *scene) shareAll(p *person) {
 	p.turned = s.now()
 	next := s.someShare(p, p.all)
 	if s.rng.IntN(2) == 0 {
-		next = presence.Share{}
+		next = model.Share{}
 	}
 	p.replaceShare(&p.all, next, s.now())
 	s.tell(p, &actors.ShareChanged{Share: p.all, Rev: p.allRev}, s.rng.IntN(2) == 0 && s.quiet)
@@ -242,12 +243,12 @@ func (s *scene) befriend(p, other *person) {
 	s.rev++
 	pair.rev = s.rev
 	pair.friends = !pair.friends
-	p.replaceShare(&pair.share[side], presence.Share{}, s.now())
-	other.replaceShare(&pair.share[1-side], presence.Share{}, s.now())
+	p.replaceShare(&pair.share[side], model.Share{}, s.now())
+	other.replaceShare(&pair.share[1-side], model.Share{}, s.now())
 	now := s.rng.IntN(2) == 0 && s.quiet
 	for _, to := range [][2]*person{{p, other}, {other, p}} {
 		row, friends := loader{s}.row(to[0].id, to[1].id)
-		s.tell(to[0], &actors.FriendChanged{Friendship: row, Friends: friends, Reason: presence.Unfriended}, now)
+		s.tell(to[0], &actors.FriendChanged{Friendship: row, Friends: friends, Reason: model.Unfriended}, now)
 	}
 }
 

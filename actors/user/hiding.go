@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -120,12 +121,12 @@ func (t *turn) fade(f *friend, end presence.Millis) {
 		p.fadesAt = end
 	}
 	if !f.has(near) || end <= t.now {
-		t.forget(f, presence.Left)
+		t.forget(f, model.Left)
 		return
 	}
 	f.put(follows, false)
 	slot := &f.slot
-	heard := end - presence.StaleAt(0, millis(t.cfg.StaleAfter), slot.shown.Lasts)
+	heard := end - model.StaleAt(0, millis(t.cfg.StaleAfter), slot.shown.Lasts)
 	if slot.heard <= heard { // stale, or faded, before that
 		return
 	}

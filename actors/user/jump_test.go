@@ -8,10 +8,10 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
-func coarsely(f *presence.Fix) { f.Accuracy = 1400 }
+func coarsely(f *model.Fix) { f.Accuracy = 1400 }
 
 // A phone that wakes up often sends a coarse fix first, and a precise one soon after it.
 func TestU8_SpeedIsMeasuredFromTheLastPreciseFix(t *testing.T) {
@@ -61,7 +61,7 @@ func TestU8_SpeedIsMeasuredFromTheLastPreciseFix(t *testing.T) {
 func TestU2_FriendWhoLeavesAndReturnsInOneStepStays(t *testing.T) {
 	tw := newTown(t, 8047, "ann", "bob")
 	tw.cfg.MaxSpeed, tw.cfg.Far = 100, true
-	screens := map[presence.ConnID]*client{tw.connect("ann", "phone"): {welcome: true}, tw.connect("ann", "desk"): {welcome: true}}
+	screens := map[model.ConnID]*client{tw.connect("ann", "phone"): {welcome: true}, tw.connect("ann", "desk"): {welcome: true}}
 	tw.world.Watch = func(_ actors.Address, e *actors.Effect) {
 		if screen := screens[e.Conn]; e.Kind == actors.Push && screen != nil {
 			screen.push(e.Change)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -22,7 +23,7 @@ const (
 // lastKnown decides what the store keeps of the user's position for each friend (U24).
 // It exists only with Config.LastKnown.
 type lastKnown struct {
-	audience presence.Audience
+	audience model.Audience
 	loaded   bool
 	areas    bool            // somebody has `area`
 	nextEnd  presence.Millis // of a share; 0 = none
@@ -71,7 +72,7 @@ func (t *turn) keepLastKnown(m actors.Message) (changed bool) {
 }
 
 // nextAudience returns a copy of the audience with m applied, or nil if that cannot differ.
-func (t *turn) nextAudience(m actors.Message) (next *presence.Audience) {
+func (t *turn) nextAudience(m actors.Message) (next *model.Audience) {
 	k := t.last
 	switch m := m.(type) {
 	case *actors.ShareChanged:
@@ -79,7 +80,7 @@ func (t *turn) nextAudience(m actors.Message) (next *presence.Audience) {
 	case *actors.FriendChanged:
 		share := m.Friendship.Mine
 		if !m.Friends {
-			share = presence.Share{Mode: presence.None}
+			share = model.Share{Mode: presence.None}
 		}
 		next = t.changeAudience(m.Friendship.Friend, share, m.Friendship.Rev)
 	case *actors.FriendsLoaded:
@@ -95,7 +96,7 @@ func (t *turn) nextAudience(m actors.Message) (next *presence.Audience) {
 	return next
 }
 
-func (t *turn) changeAudience(friend presence.UserID, share presence.Share, rev uint64) *presence.Audience {
+func (t *turn) changeAudience(friend presence.UserID, share model.Share, rev uint64) *model.Audience {
 	k := t.last
 	if k.changes++; k.changes%maxShareChanges == 0 {
 		t.sync()
@@ -107,7 +108,7 @@ func (t *turn) changeAudience(friend presence.UserID, share presence.Share, rev 
 
 // setAudience reports whether next differs in a share or its revision. If so, the previous audience first
 // gets its last position, which the friends who are excluded from now on see during the grace period.
-func (t *turn) setAudience(next *presence.Audience) (changed bool) {
+func (t *turn) setAudience(next *model.Audience) (changed bool) {
 	k := t.last
 	k.nextEnd = next.Advance(t.now)
 	if changed = next.All != k.audience.All || next.AllRev != k.audience.AllRev || !slices.Equal(next.Except, k.audience.Except); changed {
@@ -116,7 +117,7 @@ func (t *turn) setAudience(next *presence.Audience) (changed bool) {
 	}
 	k.audience = *next
 	k.areas = next.All.Mode == presence.Area ||
-		slices.ContainsFunc(next.Except, func(f presence.Friendship) bool { return next.Mode(f.Friend) == presence.Area })
+		slices.ContainsFunc(next.Except, func(f model.Friendship) bool { return next.Mode(f.Friend) == presence.Area })
 	return changed
 }
 
@@ -145,7 +146,7 @@ func (t *turn) noteShared() {
 		}
 	}
 	staleAfter := millis(t.cfg.StaleAfter)
-	stale := presence.StaleAt(t.heard, staleAfter, t.position.Lasts)
+	stale := model.StaleAt(t.heard, staleAfter, t.position.Lasts)
 	if k.audience.All.Mode == presence.Exact {
 		note(presence.Exact, shared{t.position, t.position.TS, t.heard, stale, k.audience.AsOf})
 	}
@@ -153,7 +154,7 @@ func (t *turn) noteShared() {
 		if cell := t.positionFor(presence.Area); cell != k.cell {
 			k.cell, k.cellSince = cell, t.now
 		}
-		note(presence.Area, shared{k.cell, t.area.taken, k.cellSince, presence.StaleAt(t.areaHeard(t.area.heard), staleAfter, k.cell.Lasts), k.audience.AsOf})
+		note(presence.Area, shared{k.cell, t.area.taken, k.cellSince, model.StaleAt(t.areaHeard(t.area.heard), staleAfter, k.cell.Lasts), k.audience.AsOf})
 		k.urgent = k.urgent || k.saveAt != 0 && k.cellSince == t.now // at most once per tick
 	}
 }
@@ -185,8 +186,8 @@ func (t *turn) storeShared(lingers presence.Millis) {
 		k.stored = p.At
 	}
 	a, lifted := &k.audience, t.lifted()
-	sighting := func(friend presence.UserID, rev uint64) presence.Sighting {
-		s := presence.Sighting{Friend: friend, AllRev: a.AllRev}
+	sighting := func(friend presence.UserID, rev uint64) model.Sighting {
+		s := model.Sighting{Friend: friend, AllRev: a.AllRev}
 		for mode := a.Mode(friend); mode != presence.None; mode++ {
 			shared := k.shared[mode]
 			if shared.position == nil { // the friend keeps the stored position, which a cell must not replace
@@ -199,13 +200,13 @@ func (t *turn) storeShared(lingers presence.Millis) {
 		}
 		return s
 	}
-	update := &presence.LastKnown{User: t.id, Taken: t.now, Sightings: []presence.Sighting{sighting(0, 0)}}
+	update := &model.LastKnown{User: t.id, Taken: t.now, Sightings: []model.Sighting{sighting(0, 0)}}
 	for _, f := range a.Except {
 		update.Sightings = append(update.Sightings, sighting(f.Friend, f.Rev))
 	}
 	for i := 0; lifted != nil && i < len(lifted.past); i++ { // such a friend may not get the row for everyone
 		friend := lifted.past[i].Viewer
-		at, listed := slices.BinarySearchFunc(update.Sightings, friend, func(s presence.Sighting, id presence.UserID) int { return cmp.Compare(s.Friend, id) })
+		at, listed := slices.BinarySearchFunc(update.Sightings, friend, func(s model.Sighting, id presence.UserID) int { return cmp.Compare(s.Friend, id) })
 		if s := sighting(friend, 0); !listed && s.Position != update.Sightings[0].Position {
 			update.Sightings = slices.Insert(update.Sightings, at, s)
 		}
@@ -214,7 +215,7 @@ func (t *turn) storeShared(lingers presence.Millis) {
 }
 
 // resumeAudience continues with the audience of the previous home, or reads it.
-func (t *turn) resumeAudience(a *presence.Audience) {
+func (t *turn) resumeAudience(a *model.Audience) {
 	switch {
 	case t.last == nil:
 	case a == nil:

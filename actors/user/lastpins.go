@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -34,7 +35,7 @@ type lastPins struct {
 }
 
 type lastPin struct {
-	presence.Sighting
+	model.Sighting
 	offline *presence.Position // Position, with that state
 	pin     pin
 }
@@ -75,7 +76,7 @@ func (t *turn) keepPin(v *farView, id presence.UserID, p *pin) {
 		v.last.reading, v.last.held = nil, 0
 		t.readLastPins(v, commitDelay)
 	case p.live != nil:
-		v.setLastPin(presence.Sighting{Friend: id, Position: p.live, Heard: min(p.liveHeard, t.now)})
+		v.setLastPin(model.Sighting{Friend: id, Position: p.live, Heard: min(p.liveHeard, t.now)})
 	case p.awaited: // the friend has left or hidden instead of replying
 		v.last.reading, v.last.held, v.last.awaited = nil, 0, true
 		t.readLastPins(v, commitDelay)
@@ -83,7 +84,7 @@ func (t *turn) keepPin(v *farView, id presence.UserID, p *pin) {
 	p.live = nil
 }
 
-func (v *farView) setLastPin(s presence.Sighting) {
+func (v *farView) setLastPin(s model.Sighting) {
 	l := v.last.byFriend[s.Friend]
 	if l == nil {
 		l = new(lastPin)
@@ -100,7 +101,7 @@ func (v *farView) setLastPin(s presence.Sighting) {
 }
 
 // dropLastPin removes the last known position of a former friend.
-func (s *State) dropLastPin(id presence.UserID, reason presence.Reason) {
+func (s *State) dropLastPin(id presence.UserID, reason model.Reason) {
 	if s.extra == nil || s.extra.far == nil {
 		return
 	}
@@ -115,7 +116,7 @@ func (t *turn) withdrawLastPin(v *farView, id presence.UserID) {
 	if !slices.Contains(v.last.withdrawn, id) {
 		v.last.withdrawn = append(v.last.withdrawn, id)
 	}
-	t.dropLastPin(id, presence.Left)
+	t.dropLastPin(id, model.Left)
 }
 
 // onLastKnownRead takes in the stored positions. One that this view has seen live stays if
@@ -135,7 +136,7 @@ func (t *turn) onLastKnownRead(request *actors.ReadLastKnown, m *actors.Result) 
 	if v.last.held = request.Since + millis(t.cfg.LastKnown); v.last.held < v.last.late {
 		t.readLastPins(v, lateDelay)
 	}
-	for _, s := range m.Value.([]presence.Sighting) {
+	for _, s := range m.Value.([]model.Sighting) {
 		if withheld := s.Position == nil; withheld { // this view may have missed the Withdrawn
 			t.withdrawLastPin(v, s.Friend)
 			continue
@@ -182,7 +183,7 @@ func (t *turn) reviewLastPins(v *farView, m actors.Message) {
 	case *actors.FriendsLoaded:
 		for _, id := range slices.Sorted(maps.Keys(v.last.byFriend)) {
 			if m.Err == nil && rowOf(m, id) == nil {
-				t.dropLastPin(id, presence.Left)
+				t.dropLastPin(id, model.Left)
 			}
 		}
 		outdated = true
@@ -219,20 +220,20 @@ func (t *turn) placeLastPin(v *farView, id presence.UserID) {
 	f, p, from := t.find(id), v.pins[id], t.standpoint()
 	switch expires := l.Heard + millis(t.cfg.LastKnown); {
 	case t.cfg.Mutual && t.last.audience.Mode(id) == presence.None:
-		t.dropLastPin(id, presence.Hidden)
+		t.dropLastPin(id, model.Hidden)
 	case l.Hides && t.now >= l.Lingers:
-		t.dropLastPin(id, presence.Left)
+		t.dropLastPin(id, model.Left)
 	case t.now >= expires:
-		t.dropLastPin(id, presence.Silent)
+		t.dropLastPin(id, model.Silent)
 	case f != nil && f.has(near), p != nil && p.live != nil:
-		v.hide(&l.pin, presence.Away)
+		v.hide(&l.pin, model.Away)
 	case t.now < l.Lingers && l.pin.shown.Position != l.offline:
 		// A friend who had disconnected instead would still be live, in one list or the other.
 		if !t.precise() || l.Position.Coarse() || geo.Distance(t.at, l.Position.At) > float64(t.radius) {
 			l.pin.position = l.Position
 			v.show(&l.pin, from)
 		} else {
-			v.hide(&l.pin, presence.Away)
+			v.hide(&l.pin, model.Away)
 		}
 		t.wakeBy(l.Lingers)
 	default:
@@ -249,8 +250,8 @@ func (t *turn) placeLastPin(v *farView, id presence.UserID) {
 // into one update.
 func (v *farView) joinReplacements() {
 	c := &v.change
-	c.Gone = slices.DeleteFunc(c.Gone, func(g presence.Gone) bool {
-		i := slices.IndexFunc(c.Near, func(n presence.Near) bool { return n.Position.User == g.User })
+	c.Gone = slices.DeleteFunc(c.Gone, func(g model.Gone) bool {
+		i := slices.IndexFunc(c.Near, func(n model.Near) bool { return n.Position.User == g.User })
 		if i >= 0 {
 			c.Near[i].Entered = false
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,22 +22,22 @@ type household struct {
 	*town
 	home    geo.Point
 	hooks   []string
-	self    *presence.Self // bob's
-	stored  presence.Lead
+	self    *model.Self // bob's
+	stored  model.Lead
 	saves   int
-	history map[presence.DeviceID][]presence.Fix
+	history map[model.DeviceID][]model.Fix
 }
 
 func newHousehold(t *testing.T) *household {
-	h := &household{town: newTown(t, 8047, "ann", "bob"), home: point(t, 37.5, 127), history: map[presence.DeviceID][]presence.Fix{}}
+	h := &household{town: newTown(t, 8047, "ann", "bob"), home: point(t, 37.5, 127), history: map[model.DeviceID][]model.Fix{}}
 	h.cfg.MaxSpeed, h.cfg.Published = user.Default().MaxSpeed, true
 	h.world.Loader = h
 	h.world.Watch = func(from actors.Address, e *actors.Effect) {
 		h.watch(from, e)
 		switch v := e.Value.(type) {
-		case *presence.Transition:
+		case *model.Transition:
 			h.hooks = append(h.hooks, fmt.Sprint(h.names[v.User-1], " ", v.Near))
-		case *presence.Lead:
+		case *model.Lead:
 			h.stored = *v
 			h.saves++
 		}
@@ -59,7 +60,7 @@ func (h *household) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
 	if id != h.id("bob") {
 		return m
 	}
-	m.Lead = &presence.Lead{Devices: slices.Clone(h.stored.Devices)}
+	m.Lead = &model.Lead{Devices: slices.Clone(h.stored.Devices)}
 	for i := range m.Lead.Devices {
 		d := &m.Lead.Devices[i]
 		for _, fix := range h.history[d.ID] {
@@ -83,18 +84,18 @@ func (h *household) pass(d time.Duration) {
 }
 
 // report posts a fix of bob's, so many metres north of home, and lets 15 s pass.
-func (h *household) report(device presence.DeviceID, north float64, change ...func(*presence.Fix)) {
+func (h *household) report(device model.DeviceID, north float64, change ...func(*model.Fix)) {
 	now := presence.Millis(h.world.Now.UnixMilli())
-	fix := presence.Fix{At: geo.Offset(h.home, north, 0), Seq: uint64(now), TS: now, Accuracy: 10}
+	fix := model.Fix{At: geo.Offset(h.home, north, 0), Seq: uint64(now), TS: now, Accuracy: 10}
 	for _, c := range change {
 		c(&fix)
 	}
 	h.history[device] = append(h.history[device], fix)
-	h.world.Start(h.at("bob"), &actors.Report{Batch: &presence.Batch{Device: device, Fixes: []presence.Fix{fix}}})
+	h.world.Start(h.at("bob"), &actors.Report{Batch: &model.Batch{Device: device, Fixes: []model.Fix{fix}}})
 	h.pass(15 * time.Second)
 }
 
-func (h *household) rest(device presence.DeviceID) {
+func (h *household) rest(device model.DeviceID) {
 	h.world.Send(h.at("bob"), &actors.Rest{Device: device})
 	h.pass(15 * time.Second)
 }
@@ -106,14 +107,14 @@ func (h *household) restart() {
 
 // handOver moves bob to a new home, as a draining node does.
 func (h *household) handOver() {
-	session := presence.Session(h.world.Now.UnixMicro())
+	session := model.Session(h.world.Now.UnixMicro())
 	c := h.world.Ask(h.at("bob"), func(a actors.Ask) actors.Message { return &actors.HandOver{Ask: a, Session: session} })
 	h.world.Start(h.at("bob"), &actors.Claimed{User: "bob", Session: session, Resume: c.(*actors.Checkpoint)})
 	h.watchBob()
 	h.pass(15 * time.Second)
 }
 
-func (h *household) leads(device presence.DeviceID, north float64) {
+func (h *household) leads(device model.DeviceID, north float64) {
 	h.t.Helper()
 	require.Equal(h.t, device, h.self.Device)
 	require.InDelta(h.t, north, geo.Distance(h.home, h.self.Position.At), 1)
@@ -142,7 +143,7 @@ func apart(t *testing.T) *household {
 	return h
 }
 
-func travelling(f *presence.Fix) { f.Speed = 1.4 }
+func travelling(f *model.Fix) { f.Speed = 1.4 }
 
 func TestU17_WhoTakesTheLead(t *testing.T) {
 	for name, run := range map[string]func(*household){
@@ -212,7 +213,7 @@ func TestU17_WhoTakesTheLead(t *testing.T) {
 		},
 		"a position set by hand, until the phone moves on": func(h *household) {
 			h.report("phone", 33_400, travelling)
-			h.report("tablet", 310, accuracy(0), func(f *presence.Fix) { f.Mock = true })
+			h.report("tablet", 310, accuracy(0), func(f *model.Fix) { f.Mock = true })
 			h.leads("tablet", 310)
 			require.True(h.t, h.self.Mock)
 			h.report("phone", 33_800)
@@ -249,9 +250,9 @@ func TestU17_TheLeadersFixIsNewerThanItsRecord(t *testing.T) {
 	h := apart(t)
 	h.restart()
 	now := presence.Millis(h.world.Now.UnixMilli())
-	for i, device := range []presence.DeviceID{"tablet", "phone"} { // before the record has been read
-		fix := presence.Fix{At: geo.Offset(h.home, []float64{300, 33_060}[i], 0), TS: now, Accuracy: 30}
-		h.world.Start(h.at("bob"), &actors.Report{Batch: &presence.Batch{Device: device, Fixes: []presence.Fix{fix}, Rests: now}})
+	for i, device := range []model.DeviceID{"tablet", "phone"} { // before the record has been read
+		fix := model.Fix{At: geo.Offset(h.home, []float64{300, 33_060}[i], 0), TS: now, Accuracy: 30}
+		h.world.Start(h.at("bob"), &actors.Report{Batch: &model.Batch{Device: device, Fixes: []model.Fix{fix}, Rests: now}})
 	}
 	h.pass(15 * time.Second)
 	h.leads("phone", 33_060)
@@ -360,7 +361,7 @@ func TestU8_AJumpDoesNotMoveTheArea(t *testing.T) {
 func TestU18_ARadiusEndsWithItsConnection(t *testing.T) {
 	h := newHousehold(t)
 	h.disconnect("bob", h.conns)
-	attach := func(device presence.DeviceID, radius float32) presence.ConnID {
+	attach := func(device model.DeviceID, radius float32) model.ConnID {
 		h.conns++
 		h.world.Send(h.at("bob"), &actors.Attach{Conn: h.conns, Device: device, Radius: radius})
 		return h.conns

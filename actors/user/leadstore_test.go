@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,14 +22,14 @@ func TestU17_TwoDevicesEndAtTheirLastFixAfterACrash(t *testing.T) {
 	for seed := range uint64(2000) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		cfg, now := user.Default(), time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
-		var trip []presence.Fix
+		var trip []model.Fix
 		for i := range 3 + r.IntN(3) { // the crash follows trip[2]
 			ts := presence.Millis(now.UnixMilli())
-			trip = append(trip, presence.Fix{At: geo.Offset(point(t, 37.5, 127), 440*float64(i), 0), Seq: uint64(i + 1), TS: ts, Sent: ts})
+			trip = append(trip, model.Fix{At: geo.Offset(point(t, 37.5, 127), 440*float64(i), 0), Seq: uint64(i + 1), TS: ts, Sent: ts})
 			now = now.Add(30 * time.Second)
 		}
 		now = now.Add(-20 * time.Second)
-		s := user.New(&cfg, 1, presence.Session(now.UnixMicro()))
+		s := user.New(&cfg, 1, model.Session(now.UnixMicro()))
 		var story []string
 		step := func(what string, m actors.Message) *actors.Outbox {
 			out := &actors.Outbox{}
@@ -40,17 +41,17 @@ func TestU17_TwoDevicesEndAtTheirLastFixAfterACrash(t *testing.T) {
 			step("resume", &actors.Claimed{User: "bob", Resume: &actors.Checkpoint{Heard: trip[2].TS, Fixes: trip[2:3]}})
 		}
 
-		record := &presence.Lead{User: 1}
+		record := &model.Lead{User: 1}
 		var queues [3][]func()
-		for i, device := range []presence.DeviceID{"phone", "watch"} {
-			conn, anchor := presence.ConnID(i+1), &trip[r.IntN(3)]
-			record.Devices = append(record.Devices, presence.LeadDevice{
+		for i, device := range []model.DeviceID{"phone", "watch"} {
+			conn, anchor := model.ConnID(i+1), &trip[r.IntN(3)]
+			record.Devices = append(record.Devices, model.LeadDevice{
 				ID: device, AnchorTS: anchor.TS, Anchor: anchor, Moved: true, Carried: true, LastTS: anchor.TS, Heard: anchor.TS,
 			})
 			queues[i] = append(queues[i], func() { step(string(device), &actors.Attach{Conn: conn, Device: device}) })
 			for n := min(2+r.IntN(2), len(trip)-1); n < len(trip); n++ {
 				queues[i] = append(queues[i], func() {
-					step(fmt.Sprint(device, n), &actors.Report{Batch: &presence.Batch{Conn: conn, Device: device, Fixes: trip[n : n+1]}})
+					step(fmt.Sprint(device, n), &actors.Report{Batch: &model.Batch{Conn: conn, Device: device, Fixes: trip[n : n+1]}})
 				})
 			}
 			queues[i] = append(queues[i], func() { step(string(device)+" still", &actors.Rest{Conn: conn, Device: device}) })
@@ -67,8 +68,8 @@ func TestU17_TwoDevicesEndAtTheirLastFixAfterACrash(t *testing.T) {
 
 		now = now.Add(cfg.JumpHold) // a fix that history had before the actor can look like a jump
 		step("tick", &actors.Tick{})
-		var shown []presence.Fix
-		for _, e := range step("end", &actors.HandOver{Ask: 1, Session: presence.Session(now.UnixMicro())}).Effects {
+		var shown []model.Fix
+		for _, e := range step("end", &actors.HandOver{Ask: 1, Session: model.Session(now.UnixMicro())}).Effects {
 			if c, ok := e.Value.(*actors.Checkpoint); ok {
 				shown = c.Fixes
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -22,7 +23,7 @@ func TestU26_ARoomKeepsNoAreaFromBeforeABlockWasLifted(t *testing.T) {
 	require.NotNil(t, u.keptArea())
 
 	lifted := u.in(0)
-	u.step(&actors.Lifted{Lift: presence.Lift{Viewer: 2, Mode: presence.None, At: lifted, Block: true, Passive: true}})
+	u.step(&actors.Lifted{Lift: model.Lift{Viewer: 2, Mode: presence.None, At: lifted, Block: true, Passive: true}})
 	u.tick(u.cfg.StaleAfter)
 	u.fix(5000)
 	require.Nil(t, u.keptArea())

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,32 +18,32 @@ func (s *State) byArea() bool { return s.precise() && s.standpoint() == s.at }
 
 // expired reports whether the user's last report is too old for the next tick.
 func (t *turn) expired() bool {
-	return t.position != nil && t.cfg.Strangers.NextTick(t.now)-t.heard >= presence.ListingLifetime
+	return t.position != nil && t.cfg.Strangers.NextTick(t.now)-t.heard >= model.ListingLifetime
 }
 
 // strangerCell returns the user's privacy cell, or the reason why there is none.
-func (t *turn) strangerCell() (geo.Point, presence.StrangerStatus) {
+func (t *turn) strangerCell() (geo.Point, model.StrangerStatus) {
 	rules, d, p := t.cfg.Strangers, t.meets(), t.position
 	switch {
 	case p == nil || t.expired() || t.byArea() && (t.area == nil || t.area.shown == nil):
-		return geo.Point{}, presence.StrangersNoFix
+		return geo.Point{}, model.StrangersNoFix
 	case t.byArea():
-		return rules.Snap(t.area.shown.At), presence.StrangersOK
+		return rules.Snap(t.area.shown.At), model.StrangersOK
 	case p.Accuracy > rules.Accuracy():
-		return geo.Point{}, presence.StrangersRough
+		return geo.Point{}, model.StrangersRough
 	case rules.Covers(d.cell, p.At, p.Accuracy): // or the noise of coarse fixes would reveal an edge
-		return d.cell, presence.StrangersOK
+		return d.cell, model.StrangersOK
 	}
-	return rules.Snap(p.At), presence.StrangersOK
+	return rules.Snap(p.At), model.StrangersOK
 }
 
 // strangerStatus says whether the user is listed.
-func (t *turn) strangerStatus() presence.StrangerStatus {
+func (t *turn) strangerStatus() model.StrangerStatus {
 	if t.all == presence.None {
-		return presence.StrangersHidden
+		return model.StrangersHidden
 	}
 	if t.limit(0, 0) == presence.None {
-		return presence.StrangersNoFix
+		return model.StrangersNoFix
 	}
 	_, status := t.strangerCell()
 	return status
@@ -56,18 +57,18 @@ func (t *turn) appear() {
 		return
 	}
 	switch at, status := t.strangerCell(); {
-	case status == presence.StrangersOK && t.unlistable(): // the user can still look
+	case status == model.StrangersOK && t.unlistable(): // the user can still look
 		d.cell = at
 		fallthrough
-	case status == presence.StrangersRough, t.unlistable():
+	case status == model.StrangersRough, t.unlistable():
 		t.disappear()
-		t.storeListing(presence.Listing{})
+		t.storeListing(model.Listing{})
 	case t.expired():
 		t.disappear()
-	case status == presence.StrangersNoFix: // a stored cell stays until it expires
+	case status == model.StrangersNoFix: // a stored cell stays until it expires
 	case t.all == presence.None:
 		t.disappear()
-		t.storeListing(presence.Listing{At: at, Hidden: true})
+		t.storeListing(model.Listing{At: at, Hidden: true})
 	default:
 		if in := rules.Cells.At(at); in != d.in {
 			t.disappear()
@@ -75,9 +76,9 @@ func (t *turn) appear() {
 		}
 		d.cell, d.said = at, t.now
 		t.out.Start(actors.Cell(d.in), actors.NewAppear(t.session, rules.Side(), actors.Attendee{
-			User: t.id, At: at, Name: d.Name, Card: d.Card, Pool: d.Pool, Seen: presence.LatelyAt(rules.NextTick(t.now) - t.heard),
+			User: t.id, At: at, Name: d.Name, Card: d.Card, Pool: d.Pool, Seen: model.LatelyAt(rules.NextTick(t.now) - t.heard),
 		}))
-		t.storeListing(presence.Listing{Cell: d.in, At: at, Heard: t.heard})
+		t.storeListing(model.Listing{Cell: d.in, At: at, Heard: t.heard})
 	}
 	if d.looks == 0 {
 		t.lookAround()
@@ -92,7 +93,7 @@ func (t *turn) disappear() {
 }
 
 // storeListing has the store apply l from the next tick on.
-func (t *turn) storeListing(l presence.Listing) {
+func (t *turn) storeListing(l model.Listing) {
 	if rules := t.cfg.Strangers; rules.Stored {
 		l.User, l.Since = t.id, rules.NextTick(t.now)
 		t.out.Call(l)
@@ -108,14 +109,14 @@ func (t *turn) leaveStrangers() {
 	}
 	at, status := t.strangerCell()
 	switch {
-	case status == presence.StrangersNoFix:
-	case !d.Linger || status != presence.StrangersOK || t.unlistable():
-		t.storeListing(presence.Listing{})
+	case status == model.StrangersNoFix:
+	case !d.Linger || status != model.StrangersOK || t.unlistable():
+		t.storeListing(model.Listing{})
 	default:
 		if t.byArea() && t.area.next != 0 {
 			at = t.cfg.Strangers.Snap(t.lastArea())
 		}
-		t.storeListing(presence.Listing{Cell: t.cfg.Strangers.Cells.At(at), At: at, Heard: t.heard, Hidden: t.all == presence.None})
+		t.storeListing(model.Listing{Cell: t.cfg.Strangers.Cells.At(at), At: at, Heard: t.heard, Hidden: t.all == presence.None})
 	}
 }
 

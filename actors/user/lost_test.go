@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -89,7 +90,7 @@ func (a *linkedPair) reconnect(first, second presence.PublicID) {
 	a.world.Send(a.at(second), &actors.LinksBroke{With: otherNode()})
 }
 
-func otherNode() (nodes presence.Nodes) {
+func otherNode() (nodes mesh.Nodes) {
 	nodes.Add(1)
 	return nodes
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -32,8 +33,8 @@ func TestU13_ExtraIsGivenBack(t *testing.T) {
 	step(time.Second, &actors.Tick{})
 	step(0, &actors.FriendsLoaded{Self: "ann"})
 	require.Equal(t, presence.PublicID("ann"), s.public())
-	fix := presence.Fix{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}
-	step(0, &actors.Report{Batch: &presence.Batch{User: 1, Device: "phone", Conn: 1, Fixes: []presence.Fix{fix}}})
+	fix := model.Fix{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}
+	step(0, &actors.Report{Batch: &model.Batch{User: 1, Device: "phone", Conn: 1, Fixes: []model.Fix{fix}}})
 	require.Equal(t, presence.PublicID("ann"), s.public())
 	step(0, &actors.FriendsLoaded{Self: "ann"})
 	step(0, &actors.Located{})
@@ -99,11 +100,11 @@ func TestU10_DormantFriendsKeepTheOrderOfChanges(t *testing.T) {
 	step := func(m actors.Message) { s.Step(now, m, new(actors.Outbox)) }
 	far := func(from presence.UserID) *actors.Told {
 		at := geo.Point{Lat: 5 * geo.Units}
-		return &actors.Told{From: from, Version: 1, At: at, Position: &presence.Position{At: at}, Radius: presence.ExitRadius(cfg.Radius)}
+		return &actors.Told{From: from, Version: 1, At: at, Position: &presence.Position{At: at}, Radius: model.ExitRadius(cfg.Radius)}
 	}
-	fix := presence.Fix{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}
-	step(&actors.Report{Batch: &presence.Batch{User: 1, Fixes: []presence.Fix{fix}}})
-	step(&actors.FriendsLoaded{Self: "ann", AsOf: 10, Friends: []presence.Friendship{{Friend: 2, Rev: 4}}})
+	fix := model.Fix{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}
+	step(&actors.Report{Batch: &model.Batch{User: 1, Fixes: []model.Fix{fix}}})
+	step(&actors.FriendsLoaded{Self: "ann", AsOf: 10, Friends: []model.Friendship{{Friend: 2, Rev: 4}}})
 	step(&actors.Located{Online: []presence.UserID{2}})
 	step(far(2))
 	step(&actors.Hello{Told: far(3), Rev: 6, AsOf: 11})
@@ -114,9 +115,9 @@ func TestU10_DormantFriendsKeepTheOrderOfChanges(t *testing.T) {
 		old, next uint64
 	}{{2, 3, 12}, {3, 5, 13}, {4, 10, 14}} {
 		find := func() *friend { return (&turn{State: s}).find(c.friend) }
-		step(&actors.ShareChanged{Friend: c.friend, Rev: c.old, Share: presence.Share{Mode: presence.None}})
+		step(&actors.ShareChanged{Friend: c.friend, Rev: c.old, Share: model.Share{Mode: presence.None}})
 		require.Equal(t, presence.Exact, find().mode())
-		step(&actors.ShareChanged{Friend: c.friend, Rev: c.next, Share: presence.Share{Mode: presence.None}})
+		step(&actors.ShareChanged{Friend: c.friend, Rev: c.next, Share: model.Share{Mode: presence.None}})
 		require.Equal(t, presence.None, find().mode())
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -25,20 +27,20 @@ func homesOf(m *actors.Located) homes {
 }
 
 // of returns where id lives, and whether it is online.
-func (h homes) of(id presence.UserID) (presence.Node, bool) {
+func (h homes) of(id presence.UserID) (mesh.Node, bool) {
 	i, found := slices.BinarySearchFunc(h, id, func(home uint64, id presence.UserID) int {
 		return cmp.Compare(presence.UserID(home>>8), id)
 	})
 	if !found {
 		return 0, false
 	}
-	return presence.Node(h[i]), true
+	return mesh.Node(h[i]), true
 }
 
 // onNodesDied drops the friends who were at these nodes. Those who came back elsewhere
 // have told us so, and those whose hello is under way are added by it.
 func (t *turn) onNodesDied(m *actors.NodesDied) {
-	gone := func(id presence.UserID, node presence.Node) bool {
+	gone := func(id presence.UserID, node mesh.Node) bool {
 		return m.Nodes.Has(node) || m.Also != nil && m.Also.Has(id, node)
 	}
 	if t.anyAt(gone) {
@@ -48,7 +50,7 @@ func (t *turn) onNodesDied(m *actors.NodesDied) {
 			case t.awaits(f.id()): // it may have moved too, and not know our home
 				t.withdraw(f)
 			default:
-				t.drop(f, presence.Left)
+				t.drop(f, model.Left)
 			}
 		}
 	}

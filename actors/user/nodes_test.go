@@ -9,6 +9,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/courier"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/clustertest"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -49,13 +51,13 @@ func TestU15_ViewsEqualTheTwinsOverNodes(t *testing.T) {
 // regions are the nodes of a scene. All use the same numbers for each other, from 1.
 type regions struct {
 	net    *clustertest.Net
-	links  map[presence.Node]clustertest.Link // of those that live
-	living []presence.Node
-	last   presence.Node
-	homes  map[presence.UserID]presence.Node // of the actor that runs, or ran last
-	listed map[presence.UserID]presence.Node // by the location cache
-	dying  map[presence.Node]time.Time       // when nobody may return from there any more
-	buried presence.Nodes
+	links  map[mesh.Node]clustertest.Link // of those that live
+	living []mesh.Node
+	last   mesh.Node
+	homes  map[presence.UserID]mesh.Node // of the actor that runs, or ran last
+	listed map[presence.UserID]mesh.Node // by the location cache
+	dying  map[mesh.Node]time.Time       // when nobody may return from there any more
+	buried mesh.Nodes
 
 	waiting map[clustertest.Way][]actors.Delivery  // for others to go along
 	broke   map[presence.UserID]*actors.LinksBroke // on its way
@@ -68,10 +70,10 @@ type regions struct {
 // useNodes spreads the people of a scene with a cache over nodes.
 func (s *scene) useNodes() {
 	s.regions = &regions{
-		net: clustertest.New(), links: map[presence.Node]clustertest.Link{},
+		net: clustertest.New(), links: map[mesh.Node]clustertest.Link{},
 		waiting: map[clustertest.Way][]actors.Delivery{}, broke: map[presence.UserID]*actors.LinksBroke{},
-		dying: map[presence.Node]time.Time{},
-		homes: map[presence.UserID]presence.Node{}, listed: map[presence.UserID]presence.Node{},
+		dying: map[mesh.Node]time.Time{},
+		homes: map[presence.UserID]mesh.Node{}, listed: map[presence.UserID]mesh.Node{},
 	}
 	for range 2 + s.rng.IntN(3) {
 		s.openNode()
@@ -114,7 +116,7 @@ func (s *scene) post(from, to actors.Address, m actors.Message) {
 	s.waiting[way] = append(s.waiting[way], actors.Delivery{To: to, Message: m})
 }
 
-func (s *scene) arrive(at presence.Node, id presence.UserID, m actors.Message) {
+func (s *scene) arrive(at mesh.Node, id presence.UserID, m actors.Message) {
 	if s.homes[id] == at {
 		s.world.Send(actors.User(id), m)
 	}
@@ -178,12 +180,12 @@ type end struct {
 	*courier.Courier // only receives
 
 	s    *scene
-	node presence.Node
+	node mesh.Node
 }
 
 // Resync tells users in their own time, as a node does. News that is on its way serves
 // for a second loss too.
-func (e *end) Resync(with presence.Node) {
+func (e *end) Resync(with mesh.Node) {
 	for _, p := range e.s.people {
 		if e.s.homes[p.id] != e.node {
 			continue
@@ -221,13 +223,13 @@ func (s *scene) move(p *person) {
 		return
 	}
 	to, from := actors.User(p.id), s.homes[p.id]
-	s.latest = max(s.latest+1_000_000, presence.Session(s.world.Now.UnixMicro()))
+	s.latest = max(s.latest+1_000_000, model.Session(s.world.Now.UnixMicro()))
 	s.moving = p.id
 	c := s.world.Ask(to, func(a actors.Ask) actors.Message { return &actors.HandOver{Ask: a, Session: s.latest} }).(*actors.Checkpoint)
 	s.moving = 0
 	s.world.Start(to, &actors.Begin{}) // chooses the node
 	s.listed[p.id] = s.homes[p.id]
-	s.cache.Put(s.world.Now, presence.Entry{User: p.public, Session: s.sessions[p.id], First: true})
+	s.cache.Put(s.world.Now, model.Entry{User: p.public, Session: s.sessions[p.id], First: true})
 	if s.moves++; c.Carried != nil {
 		s.cheapMoves++
 		for i := range c.Carried.Friends {
@@ -240,7 +242,7 @@ func (s *scene) move(p *person) {
 	for _, device := range devices {
 		if p.conns[device] != nil {
 			s.conns++
-			fresh := &client{conn: s.conns, owner: p, radius: p.radius, view: map[presence.PublicID]presence.Near{}}
+			fresh := &client{conn: s.conns, owner: p, radius: p.radius, view: map[presence.PublicID]model.Near{}}
 			s.clients[fresh.conn], p.conns[device] = fresh, fresh
 			s.world.Send(to, &actors.Attach{Conn: fresh.conn, Device: device, Radius: p.radius})
 		}

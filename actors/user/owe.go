@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -141,7 +142,7 @@ func (t *turn) leeway(f *friend, mode presence.Mode, from geo.Point, enough floa
 
 // reach is R of the pair.
 func (t *turn) reach(f *friend, mode presence.Mode) float64 {
-	r := float64(presence.ExitRadius(t.radius))
+	r := float64(model.ExitRadius(t.radius))
 	if mode == presence.Area {
 		r += float64(t.area.stray)
 	}
@@ -171,14 +172,14 @@ func (t *turn) mustFollow(f *friend, at geo.Point, mode presence.Mode) bool {
 }
 
 // shareWith is how we share with f now.
-func (s *State) shareWith(f *friend) presence.Mode { return presence.Tighter(s.all, f.mode()) }
+func (s *State) shareWith(f *friend) presence.Mode { return model.Tighter(s.all, f.mode()) }
 
 // modeTo is how precisely f may see our position.
 func (s *State) modeTo(f *friend) presence.Mode {
 	if s.marks&limited == 0 {
 		return s.shareWith(f)
 	}
-	return presence.Tighter(s.shareWith(f), s.limit(f.user, 0))
+	return model.Tighter(s.shareWith(f), s.limit(f.user, 0))
 }
 
 // hidesFrom reports whether f, who may not see our position, is told that we do not share.
@@ -239,9 +240,9 @@ func (t *turn) post(f *friend, told *actors.Told) {
 func (t *turn) address(told *actors.Told, why why) {
 	t.said++
 	told.From = t.id
-	told.Version = presence.Version(t.session) + presence.Version(t.said)
+	told.Version = model.Version(t.session) + model.Version(t.said)
 	told.Answer = why&asking != 0
-	told.Radius = presence.ExitRadius(t.radius)
+	told.Radius = model.ExitRadius(t.radius)
 	told.Heard = t.heard
 }
 

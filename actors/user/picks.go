@@ -9,13 +9,14 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // outlook is the people that one viewer may see at a tick. It is never changed, and shares the
 // crowds with other viewers, so a pool's further pages take no memory.
 type outlook struct {
-	rules  *presence.Strangers
+	rules  *model.Strangers
 	viewer presence.UserID
 	apart  []presence.UserID
 	around *actors.Surroundings
@@ -24,20 +25,20 @@ type outlook struct {
 // picked is a person of an outlook.
 type picked struct {
 	*actors.Passer
-	bucket presence.Bucket
+	bucket model.Bucket
 }
 
-// Page implements presence.Pages.
-func (o *outlook) Page(n int) (near []presence.Stranger, more bool) {
+// Page implements model.Pages.
+func (o *outlook) Page(n int) (near []model.Stranger, more bool) {
 	size := o.pageSize()
 	all := o.first((n+1)*size + 1)
 	some := all[min(len(all), n*size):min(len(all), (n+1)*size)]
 	near = slices.Grow(near, len(some))
 	for _, p := range some {
 		id := o.rules.PoolID(o.viewer, p.User, o.around.Pool, o.around.Tick)
-		near = append(near, presence.Stranger{ID: id, User: p.User, Name: p.Name, Card: p.Card, Bucket: p.bucket, Seen: p.Seen})
+		near = append(near, model.Stranger{ID: id, User: p.User, Name: p.Name, Card: p.Card, Bucket: p.bucket, Seen: p.Seen})
 	}
-	slices.SortFunc(near, func(a, b presence.Stranger) int {
+	slices.SortFunc(near, func(a, b model.Stranger) int {
 		return cmp.Or(cmp.Compare(a.Bucket, b.Bucket), bytes.Compare(a.ID[:], b.ID[:]))
 	})
 	return near, len(all) > (n+1)*size

@@ -7,6 +7,7 @@ import (
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/appregion"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -23,11 +24,11 @@ type placeTurn struct {
 	*alerts
 	late bool // the fix is not the position that friends are shown
 
-	named presence.PlaceID // whose region the app has entered or left with the fix
+	named model.PlaceID // whose region the app has entered or left with the fix
 }
 
 // follow takes the next fix of the device that places follow.
-func (t *placeTurn) follow(fix *presence.Fix, region presence.Region) {
+func (t *placeTurn) follow(fix *model.Fix, region model.Region) {
 	region, t.named = appregion.Split(region, t.Fences)
 	// This must not depend on whether the fix decides anything, and so on where it is.
 	if mayBeWithheld := t.Stop.Last < fix.TS && fix.TS < t.lifted().lastEndForFriends(); mayBeWithheld {
@@ -37,7 +38,7 @@ func (t *placeTurn) follow(fix *presence.Fix, region presence.Region) {
 	case fix.TS < s.Last:
 	case fix.TS == s.Last && fix.At == s.At: // OwnTracks lists its regions only after it has reported leaving one
 		for i := range t.Fences {
-			if f := &t.Fences[i]; region == presence.InRegion && f.Pending == fix.TS && t.verdict(f, fix, region) == f.Side {
+			if f := &t.Fences[i]; region == model.InRegion && f.Pending == fix.TS && t.verdict(f, fix, region) == f.Side {
 				f.Pending, f.Due = 0, 0
 			} else if t.enters(f, region) && fix.TS > f.TS && t.resumptionOf(f) == nil {
 				t.compare(f, fix, region)
@@ -47,7 +48,7 @@ func (t *placeTurn) follow(fix *presence.Fix, region presence.Region) {
 		t.passTime(fix.TS)
 		t.apply(fix, region)
 	}
-	if region == presence.LeftRegion {
+	if region == model.LeftRegion {
 		t.cancelArrival(fix.TS)
 	}
 }
@@ -59,10 +60,10 @@ func (t *placeTurn) cancelArrival(left presence.Millis) {
 		if f.ID != t.named {
 			continue
 		}
-		if f.Side == presence.Outside && f.Pending <= left && left < f.Pending+f.Wait {
+		if f.Side == model.Outside && f.Pending <= left && left < f.Pending+f.Wait {
 			f.Pending, f.Due = 0, 0
 		}
-		if r := t.resumptionOf(f); r != nil && r.side == presence.Inside && r.since <= left {
+		if r := t.resumptionOf(f); r != nil && r.side == model.Inside && r.since <= left {
 			t.cancelResumption(f)
 		}
 	}
@@ -72,7 +73,7 @@ func (t *placeTurn) cancelArrival(left presence.Millis) {
 func (t *placeTurn) followRest(at presence.Millis) {
 	for i := range t.Fences {
 		f := &t.Fences[i]
-		wait, inside := t.usualWait(f), f.Side == presence.Inside
+		wait, inside := t.usualWait(f), f.Side == model.Inside
 		if !endless(f) || t.Stop.Last < f.Pending || inside == (beyond(f, t.Stop.At) <= 0) || at-t.Stop.Last < longer(wait) {
 			continue
 		}
@@ -84,19 +85,19 @@ func (t *placeTurn) followRest(at presence.Millis) {
 }
 
 // beyond is the distance in metres of a point outside a place; inside, it is negative.
-func beyond(f *presence.Fence, p geo.Point) float64 { return geo.Distance(f.At, p) - float64(f.Radius) }
+func beyond(f *model.Fence, p geo.Point) float64 { return geo.Distance(f.At, p) - float64(f.Radius) }
 
 // passTime ends the waits that were over, by the device's clock, before a fix of a backlog. Before
 // a current fix the timer decides, unless the crossing itself came late.
 func (t *placeTurn) passTime(until presence.Millis) {
 	t.late = t.position == nil || t.position.TS != until || t.position.Coarse() || t.marked(late) || !t.fresh()
 	over := func(since, wait presence.Millis) bool { return until-since > 2*wait || t.late && until-since > wait }
-	t.expire(func(f *presence.Fence) bool { return over(f.Pending, f.Wait) })
+	t.expire(func(f *model.Fence) bool { return over(f.Pending, f.Wait) })
 	t.expireResumptions(func(r *resumption) bool { return over(r.since, r.wait) })
 	t.noteGap(until)
 }
 
-func (t *placeTurn) apply(fix *presence.Fix, region presence.Region) {
+func (t *placeTurn) apply(fix *model.Fix, region model.Region) {
 	end := t.lifted().lastEndForFriends()
 	resumed := t.resumePlaces(fix, region)
 	for i := range t.Fences {
@@ -107,16 +108,16 @@ func (t *placeTurn) apply(fix *presence.Fix, region presence.Region) {
 		if f.Assumed && t.late { // the fix may be from before the shares changed
 			f.Shares = f.Reported
 		}
-		if f.Assumed = false; f.Side == presence.UnknownSide {
+		if f.Assumed = false; f.Side == model.UnknownSide {
 			t.firstSide(f, fix)
 		}
-		if f.Side != presence.UnknownSide && fix.TS >= f.TS && t.resumptionOf(f) == nil {
+		if f.Side != model.UnknownSide && fix.TS >= f.TS && t.resumptionOf(f) == nil {
 			t.compare(f, fix, region)
 		}
 	}
 	t.Stop.At, t.Stop.Last, t.Stop.Best = fix.At, fix.TS, float32(position.AccuracyOf(fix))
 	t.noteShown(true)
-	t.expire(func(f *presence.Fence) bool { return fix.TS-f.Pending >= f.Wait })
+	t.expire(func(f *model.Fence) bool { return fix.TS-f.Pending >= f.Wait })
 	t.noteShown(true) // on the new sides
 	for _, f := range resumed {
 		t.save(f) // or each later session would resume it again
@@ -124,7 +125,7 @@ func (t *placeTurn) apply(fix *presence.Fix, region presence.Region) {
 }
 
 // compare starts, shortens, suspends or cancels the wait for a crossing.
-func (t *placeTurn) compare(f *presence.Fence, fix *presence.Fix, region presence.Region) {
+func (t *placeTurn) compare(f *model.Fence, fix *model.Fix, region model.Region) {
 	if endless(f) && fix.TS-f.Pending > strayFactor*t.usualWait(f) { // a stray must not date a later crossing
 		f.Pending, f.Due = 0, 0
 	}
@@ -132,10 +133,10 @@ func (t *placeTurn) compare(f *presence.Fence, fix *presence.Fix, region presenc
 	case f.Side:
 		f.Pending, f.Due = 0, 0
 		return
-	case presence.UnknownSide:
+	case model.UnknownSide:
 		// Only entering its region starts the wait for a place from outside.
-		entered := t.afterGoodFix() && beyond(f, t.Stop.At) > 0 && (f.Pending == t.Stop.Last || region == presence.InRegion)
-		if f.Side == presence.Outside && f.Pending != 0 && !entered && within(-beyond(f, fix.At), fix) { // the user may have stopped short of the place
+		entered := t.afterGoodFix() && beyond(f, t.Stop.At) > 0 && (f.Pending == t.Stop.Last || region == model.InRegion)
+		if f.Side == model.Outside && f.Pending != 0 && !entered && within(-beyond(f, fix.At), fix) { // the user may have stopped short of the place
 			f.Due, f.Wait = f.Due-f.Wait+forever, forever
 		}
 		return
@@ -148,8 +149,8 @@ func (t *placeTurn) compare(f *presence.Fence, fix *presence.Fix, region presenc
 	}
 }
 
-func (t *turn) usualWait(f *presence.Fence) presence.Millis {
-	if f.Side == presence.Inside {
+func (t *turn) usualWait(f *model.Fence) presence.Millis {
+	if f.Side == model.Inside {
 		return min(millis(t.cfg.Dwell), longestLeave)
 	}
 	return millis(t.cfg.Dwell)
@@ -157,18 +158,18 @@ func (t *turn) usualWait(f *presence.Fence) presence.Millis {
 
 // firstSide gives a new place its side, which is no event. A user who is at another place is
 // outside, since the next fix of an app that is silent at rest may be the arrival.
-func (t *placeTurn) firstSide(f *presence.Fence, fix *presence.Fix) {
-	i := slices.IndexFunc(t.Fences, func(at presence.Fence) bool {
-		return at.Side == presence.Inside && at.TS < fix.TS && beyond(f, at.At) > float64(at.Radius)
+func (t *placeTurn) firstSide(f *model.Fence, fix *model.Fix) {
+	i := slices.IndexFunc(t.Fences, func(at model.Fence) bool {
+		return at.Side == model.Inside && at.TS < fix.TS && beyond(f, at.At) > float64(at.Radius)
 	})
 	if i >= 0 {
 		f.Shares = t.Fences[i].Shares
-		fix = &presence.Fix{At: t.Fences[i].At, TS: t.Fences[i].TS}
+		fix = &model.Fix{At: t.Fences[i].At, TS: t.Fences[i].TS}
 	}
 	t.decideSide(f, fix)
 }
 
-func (t *placeTurn) decideSide(f *presence.Fence, fix *presence.Fix) {
+func (t *placeTurn) decideSide(f *model.Fence, fix *model.Fix) {
 	mayBeWithheld := fix.TS < t.lifted().lastEndForFriends()
 	if t.restsOnWithheld(f) && !mayBeWithheld { // resumePlaces decides
 		return
@@ -189,7 +190,7 @@ func (t *placeTurn) noteShown(reported bool) {
 		f := &t.Fences[i]
 		there := beyond(f, t.Stop.At) <= 0
 		if r := t.resumptionOf(f); r != nil {
-			if reported && t.Stop.Last == r.last && there == (r.side == presence.Inside) {
+			if reported && t.Stop.Last == r.last && there == (r.side == model.Inside) {
 				r.shown, r.shares = true, t.shareRev()
 			}
 			continue
@@ -199,8 +200,8 @@ func (t *placeTurn) noteShown(reported bool) {
 		if t.restsOnWithheld(f) && !spared {
 			continue
 		}
-		stays := f.Pending == 0 && (f.Side == presence.Inside && there || f.Side == presence.Outside && !there)
-		if stays || f.Side == presence.Outside && f.Pending == t.Stop.Last {
+		stays := f.Pending == 0 && (f.Side == model.Inside && there || f.Side == model.Outside && !there)
+		if stays || f.Side == model.Outside && f.Pending == t.Stop.Last {
 			if !reported && !f.Assumed && f.Shares != t.shareRev() {
 				f.Assumed, f.Reported = true, f.Shares
 			}
@@ -210,16 +211,16 @@ func (t *placeTurn) noteShown(reported bool) {
 }
 
 // expire records the crossings whose wait is over. An arrival also confirms pending departures.
-func (t *placeTurn) expire(over func(*presence.Fence) bool) {
-	var crossed []*presence.Fence
-	arrives := slices.ContainsFunc(t.Fences, func(f presence.Fence) bool { return f.Side == presence.Outside && f.Pending != 0 && over(&f) })
+func (t *placeTurn) expire(over func(*model.Fence) bool) {
+	var crossed []*model.Fence
+	arrives := slices.ContainsFunc(t.Fences, func(f model.Fence) bool { return f.Side == model.Outside && f.Pending != 0 && over(&f) })
 	for i := range t.Fences {
-		if f := &t.Fences[i]; f.Pending != 0 && (over(f) || arrives && f.Side == presence.Inside) {
+		if f := &t.Fences[i]; f.Pending != 0 && (over(f) || arrives && f.Side == model.Inside) {
 			crossed = append(crossed, f)
 		}
 	}
 	// Departures come first, and of each kind the smallest place last. Only that one causes a notification.
-	slices.SortStableFunc(crossed, func(a, b *presence.Fence) int {
+	slices.SortStableFunc(crossed, func(a, b *model.Fence) int {
 		return cmp.Or(cmp.Compare(b.Side, a.Side), cmp.Compare(b.Radius, a.Radius))
 	})
 	for i, f := range crossed {
@@ -232,7 +233,7 @@ func (t *placeTurn) expire(over func(*presence.Fence) bool) {
 
 // observeAt records a crossing. Without Far, a friend must be in range of the place too, since
 // the crossing may be from a backlog.
-func (t *placeTurn) observeAt(o *presence.Observation, f *presence.Fence) {
+func (t *placeTurn) observeAt(o *model.Observation, f *model.Fence) {
 	t.witness(o)
 	if t.late {
 		o.InRange = slices.DeleteFunc(o.InRange, func(id presence.UserID) bool {
@@ -244,7 +245,7 @@ func (t *placeTurn) observeAt(o *presence.Observation, f *presence.Fence) {
 }
 
 // save stores what must outlast the session, although the side of the place has not changed.
-func (t *placeTurn) save(f *presence.Fence) {
+func (t *placeTurn) save(f *model.Fence) {
 	f.Saved, f.SavedDue = f.Shares, f.Due
 	// Fixes after a restriction date a side only once one of them has decided it.
 	if undecided := t.restsOnWithheld(f) && t.Stop.Last >= t.lifted().lastEndForFriends(); !undecided {
@@ -253,8 +254,8 @@ func (t *placeTurn) save(f *presence.Fence) {
 	if f.Assumed { // the next session ignores earlier fixes
 		f.Last = t.now
 	}
-	t.observeAt(&presence.Observation{
-		Kind: presence.PlaceAlert, Place: f.ID, Rev: f.Rev, On: f.Side == presence.Inside, TS: max(f.TS, f.Last),
+	t.observeAt(&model.Observation{
+		Kind: model.PlaceAlert, Place: f.ID, Rev: f.Rev, On: f.Side == model.Inside, TS: max(f.TS, f.Last),
 		Shares: f.Shares, Stays: true, Pending: f.Pending, Due: f.Due,
 	}, f)
 }
@@ -272,7 +273,7 @@ func (t *placeTurn) checkPlaces() {
 	if shown && t.position.TS == t.Stop.Last {
 		t.noteShown(false)
 	}
-	t.expire(func(f *presence.Fence) bool { return t.now >= max(f.Due, t.orderAt) })
+	t.expire(func(f *model.Fence) bool { return t.now >= max(f.Due, t.orderAt) })
 	t.expireResumptions(func(r *resumption) bool { return t.now >= max(r.due, t.orderAt) })
 	for _, r := range t.resuming {
 		if r.wait != forever {
@@ -281,7 +282,7 @@ func (t *placeTurn) checkPlaces() {
 	}
 	for i := range t.Fences {
 		switch f, anchor := &t.Fences[i], t.set.Guide().Anchor(); {
-		case f.Side != presence.UnknownSide:
+		case f.Side != model.UnknownSide:
 			if f.SavedDue != 0 && f.Due != 0 && f.Due < t.orderAt { // or the store would end it before the backlog is followed
 				f.Due = t.orderAt
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -26,10 +27,10 @@ var placeCentre = geo.Point{Lat: 10e7, Lng: 10e7}
 type placeWorld struct {
 	*actorstest.World
 	cfg      user.Config
-	list     presence.Watchlist
-	crossed  []*presence.Observation
+	list     model.Watchlist
+	crossed  []*model.Observation
 	events   []string // such as "arrived 60 at 240": dated 60 s after the start, and told at 240 s
-	sessions presence.Session
+	sessions model.Session
 }
 
 func newPlaceWorld() *placeWorld {
@@ -38,7 +39,7 @@ func newPlaceWorld() *placeWorld {
 	w.Loader = w
 	w.Factory = func(actors.Address, time.Time) actors.Core { w.sessions++; return user.New(&w.cfg, 1, w.sessions) }
 	w.Watch = func(_ actors.Address, e *actors.Effect) {
-		if o, ok := e.Value.(*presence.Observation); ok && !o.Stays && !o.Quiet {
+		if o, ok := e.Value.(*model.Observation); ok && !o.Stays && !o.Quiet {
 			verb := map[bool]string{true: "arrived", false: "left"}[o.On]
 			if o.Place != "home" {
 				verb += " " + string(o.Place)
@@ -51,7 +52,7 @@ func newPlaceWorld() *placeWorld {
 }
 
 func (w *placeWorld) addPlace() {
-	w.list = presence.Watchlist{Rev: 2, Fences: []presence.Fence{{ID: "home", At: placeCentre, Radius: 150, Rev: 2}}}
+	w.list = model.Watchlist{Rev: 2, Fences: []model.Fence{{ID: "home", At: placeCentre, Radius: 150, Rev: 2}}}
 }
 
 func (w *placeWorld) LoadFriend(_, _ presence.UserID) *actors.FriendLoaded {
@@ -59,7 +60,7 @@ func (w *placeWorld) LoadFriend(_, _ presence.UserID) *actors.FriendLoaded {
 }
 
 func (w *placeWorld) LoadFriends(presence.UserID) *actors.FriendsLoaded {
-	return &actors.FriendsLoaded{Self: "ann", AsOf: 1, Lead: &presence.Lead{}, Watchlist: w.list.Clone()}
+	return &actors.FriendsLoaded{Self: "ann", AsOf: 1, Lead: &model.Lead{}, Watchlist: w.list.Clone()}
 }
 
 func (w *placeWorld) second() int64 { return (w.Now.UnixMilli() - int64(placesStart)) / 1000 }
@@ -70,10 +71,10 @@ func (w *placeWorld) second() int64 { return (w.Now.UnixMilli() - int64(placesSt
 func (w *placeWorld) play(input string) *placeWorld {
 	for word := range strings.FieldsSeq(input) {
 		word, says, _ := strings.Cut(word, "/")
-		region := map[string]presence.Region{"left": presence.LeftRegion, "in": presence.InRegion}[says]
+		region := map[string]model.Region{"left": model.LeftRegion, "in": model.InRegion}[says]
 		var second presence.Millis
 		var north float64
-		fix := presence.Fix{Accuracy: presence.Unset(), Speed: presence.Unset()}
+		fix := model.Fix{Accuracy: presence.Unset(), Speed: presence.Unset()}
 		n, _ := fmt.Sscan(strings.ReplaceAll(word, ":", " "), &second, &north, &fix.Accuracy, &fix.Speed)
 		fix.TS = placesStart + second*1000
 		fix.At, fix.Seq, fix.Sent, fix.Mock = geo.Offset(placeCentre, north, 0), uint64(fix.TS), fix.TS, n == 2
@@ -81,7 +82,7 @@ func (w *placeWorld) play(input string) *placeWorld {
 		if n == 1 {
 			w.Send(actors.User(1), &actors.Rest{Device: "phone"})
 		} else {
-			w.Start(actors.User(1), user.NewReport(&presence.Batch{Device: "phone", Fixes: []presence.Fix{fix}, Region: region, Received: presence.Micros(w.Now.UnixMicro())}))
+			w.Start(actors.User(1), user.NewReport(&model.Batch{Device: "phone", Fixes: []model.Fix{fix}, Region: region, Received: presence.Micros(w.Now.UnixMicro())}))
 		}
 		w.RunFor(0)
 	}
@@ -128,7 +129,7 @@ func TestPlaces_AStaleUserArrives(t *testing.T) {
 func TestPlaces_APlaceThatIsAddedWhileThePhoneIsStale(t *testing.T) {
 	for before, want := range map[string]string{"0:1000:20": "arrived 1800 at 1980", "0:20:20": ""} {
 		w := newPlaceWorld()
-		w.list = presence.Watchlist{Rev: 1}
+		w.list = model.Watchlist{Rev: 1}
 		w.play(before).RunFor(20 * time.Minute)
 		w.addPlace()
 		w.Send(actors.User(1), &actors.Result{Request: actors.ReadWatchlist{User: 1}, Value: w.list.Clone()})
@@ -170,14 +171,14 @@ func TestPlaces_AFixThatIsSentAgainIsNoBacklog(t *testing.T) {
 func TestPlaces_AnOvertakenBacklogKeepsTheSharesOfItsTime(t *testing.T) {
 	w := newPlaceWorld().play("0:900:10")
 	w.RunFor(2000 * time.Second)
-	w.Send(actors.User(1), &actors.ShareChanged{Share: presence.Share{Mode: presence.Exact}, Rev: 5})
+	w.Send(actors.User(1), &actors.ShareChanged{Share: model.Share{Mode: presence.Exact}, Rev: 5})
 	w.play("2400:900:10 1200:300:10 900:0:10").RunFor(time.Minute)
 	w.play("2500:0:10").told()
-	var shares []presence.ShareRev
+	var shares []model.ShareRev
 	for _, o := range w.crossed {
 		shares = append(shares, o.Shares)
 	}
-	require.Equal(t, []presence.ShareRev{1, 1, 5}, shares, w.events)
+	require.Equal(t, []model.ShareRev{1, 1, 5}, shares, w.events)
 }
 
 func TestU8_ARoughFixDoesNotConfirmItself(t *testing.T) {

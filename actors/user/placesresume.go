@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -15,22 +16,22 @@ import (
 
 // resumption is that timer. It depends only on fixes from after the restriction. A place has at most one.
 type resumption struct {
-	place presence.PlaceID
+	place model.PlaceID
 	rev   uint64
-	side  presence.Side
+	side  model.Side
 	at    geo.Point
 
 	since, last presence.Millis // of the first and the last fix on side
 	wait        presence.Millis // from since, by the device's clock
 	due         presence.Millis // by the server's clock
 
-	shown  bool              // friends have been shown a fix on side…
-	shares presence.ShareRev // …under these shares
+	shown  bool           // friends have been shown a fix on side…
+	shares model.ShareRev // …under these shares
 }
 
-func (r *resumption) isOf(f *presence.Fence) bool { return r.place == f.ID && r.rev == f.Rev }
+func (r *resumption) isOf(f *model.Fence) bool { return r.place == f.ID && r.rev == f.Rev }
 
-func (a *alerts) resumptionOf(f *presence.Fence) *resumption {
+func (a *alerts) resumptionOf(f *model.Fence) *resumption {
 	for i := range a.resuming {
 		if a.resuming[i].isOf(f) {
 			return &a.resuming[i]
@@ -39,14 +40,14 @@ func (a *alerts) resumptionOf(f *presence.Fence) *resumption {
 	return nil
 }
 
-func (a *alerts) cancelResumption(f *presence.Fence) {
+func (a *alerts) cancelResumption(f *model.Fence) {
 	a.resuming = slices.DeleteFunc(a.resuming, func(r resumption) bool { return r.isOf(f) })
 }
 
 // restsOnWithheld reports whether the side of a place may have been decided by a withheld fix.
-func (t *placeTurn) restsOnWithheld(f *presence.Fence) bool {
+func (t *placeTurn) restsOnWithheld(f *model.Fence) bool {
 	end := t.lifted().lastEndForFriends()
-	if f.Side == presence.UnknownSide { // the same fix, taken elsewhere, would have decided it
+	if f.Side == model.UnknownSide { // the same fix, taken elsewhere, would have decided it
 		return f.SeenTS != 0 && f.SeenTS < end
 	}
 	// Assumed says that the position was still shown after the last change of shares.
@@ -56,37 +57,37 @@ func (t *placeTurn) restsOnWithheld(f *presence.Fence) bool {
 // placeRestsOnWithheld reports whether restsOnWithheld is true of any place.
 func (t *turn) placeRestsOnWithheld() bool {
 	p := placeTurn{turn: t, alerts: t.watching()}
-	return p.alerts != nil && slices.ContainsFunc(p.Fences, func(f presence.Fence) bool { return p.restsOnWithheld(&f) })
+	return p.alerts != nil && slices.ContainsFunc(p.Fences, func(f model.Fence) bool { return p.restsOnWithheld(&f) })
 }
 
 // precedesResumedSide reports whether a fix is from a restriction after which a side has been decided, perhaps
 // by an earlier session. That side ignores the fix and is not resumed again, so its next wait must not depend on the fix.
-func (t *placeTurn) precedesResumedSide(fix *presence.Fix) bool {
+func (t *placeTurn) precedesResumedSide(fix *model.Fix) bool {
 	end := t.lifted().lastEndForFriends()
 	if fix.TS >= end {
 		return false
 	}
-	return slices.ContainsFunc(t.Fences, func(f presence.Fence) bool { return f.TS >= end })
+	return slices.ContainsFunc(t.Fences, func(f model.Fence) bool { return f.TS >= end })
 }
 
 // resumes reports whether a fix decides the side of such a place, whichever side it has now.
-func (t *placeTurn) resumes(f *presence.Fence, fix *presence.Fix, region presence.Region) bool {
+func (t *placeTurn) resumes(f *model.Fence, fix *model.Fix, region model.Region) bool {
 	if !t.restsOnWithheld(f) || fix.TS < t.lifted().lastEndForFriends() {
 		return false
 	}
-	side := t.verdictFrom(presence.Inside, f, fix, region)
-	return side != presence.UnknownSide && side == t.verdictFrom(presence.Outside, f, fix, region)
+	side := t.verdictFrom(model.Inside, f, fix, region)
+	return side != model.UnknownSide && side == t.verdictFrom(model.Outside, f, fix, region)
 }
 
 // verdictFrom is verdict for a user who was on a given side.
-func (t *placeTurn) verdictFrom(side presence.Side, f *presence.Fence, fix *presence.Fix, region presence.Region) presence.Side {
+func (t *placeTurn) verdictFrom(side model.Side, f *model.Fence, fix *model.Fix, region model.Region) model.Side {
 	assumed := *f
 	assumed.Side = side
 	return t.verdict(&assumed, fix, region)
 }
 
 // resumePlaces applies a fix to the resumptions, and returns the places whose side it sets.
-func (t *placeTurn) resumePlaces(fix *presence.Fix, region presence.Region) (resumed []*presence.Fence) {
+func (t *placeTurn) resumePlaces(fix *model.Fix, region model.Region) (resumed []*model.Fence) {
 	end := t.lifted().lastEndForFriends()
 	if fix.TS < end {
 		return nil
@@ -105,17 +106,17 @@ func (t *placeTurn) resumePlaces(fix *presence.Fix, region presence.Region) (res
 }
 
 // contradicts reports whether a fix would cancel the usual timer for a crossing to the side of r.
-func (t *placeTurn) contradicts(r *resumption, f *presence.Fence, fix *presence.Fix, region presence.Region) bool {
-	other := presence.Inside
-	if r.side == presence.Inside {
-		other = presence.Outside
+func (t *placeTurn) contradicts(r *resumption, f *model.Fence, fix *model.Fix, region model.Region) bool {
+	other := model.Inside
+	if r.side == model.Inside {
+		other = model.Outside
 	}
 	return t.verdictFrom(other, f, fix, region) == other
 }
 
 // advanceResumption starts or shortens the timer of a place whose side a fix decides.
-func (t *placeTurn) advanceResumption(f *presence.Fence, fix *presence.Fix, region presence.Region) {
-	side := t.verdictFrom(presence.Inside, f, fix, region)
+func (t *placeTurn) advanceResumption(f *model.Fence, fix *model.Fix, region model.Region) {
+	side := t.verdictFrom(model.Inside, f, fix, region)
 	if side == f.Side {
 		f.Pending, f.Due = 0, 0
 	}
@@ -132,14 +133,14 @@ func (t *placeTurn) advanceResumption(f *presence.Fence, fix *presence.Fix, regi
 }
 
 // resumptionWait is like waitAfter, but knows neither the previous fix nor any side.
-func (t *placeTurn) resumptionWait(r *resumption, f *presence.Fence, fix *presence.Fix, region presence.Region) presence.Millis {
+func (t *placeTurn) resumptionWait(r *resumption, f *model.Fence, fix *model.Fix, region model.Region) presence.Millis {
 	dwell, lone := millis(t.cfg.Dwell), fix.TS == r.since
 	if dwell == 0 || position.ByHand(fix) {
 		return 0
 	}
-	if r.side == presence.Outside {
+	if r.side == model.Outside {
 		// A longer wait would cost the restricted friends the next arrival.
-		atAnotherPlace := slices.ContainsFunc(t.Fences, func(other presence.Fence) bool { return within(beyond(&other, fix.At), fix) })
+		atAnotherPlace := slices.ContainsFunc(t.Fences, func(other model.Fence) bool { return within(beyond(&other, fix.At), fix) })
 		if lone && mayStray(f, fix, region) && !atAnotherPlace {
 			return min(dwell, longestLeave) * strayFactor
 		}
@@ -157,11 +158,11 @@ func (t *placeTurn) resumptionWait(r *resumption, f *presence.Fence, fix *presen
 }
 
 // endResumptions sets the sides whose timer is over, and returns their places.
-func (t *placeTurn) endResumptions(over func(*resumption) bool) (resumed []*presence.Fence) {
+func (t *placeTurn) endResumptions(over func(*resumption) bool) (resumed []*model.Fence) {
 	if len(t.resuming) == 0 {
 		return nil
 	}
-	var crossing []*presence.Fence
+	var crossing []*model.Fence
 	for i := range t.Fences {
 		f := &t.Fences[i]
 		r := t.resumptionOf(f)
@@ -178,7 +179,7 @@ func (t *placeTurn) endResumptions(over func(*resumption) bool) (resumed []*pres
 			f.Pending = r.since
 		}
 	}
-	t.expire(func(f *presence.Fence) bool { return slices.Contains(crossing, f) })
+	t.expire(func(f *model.Fence) bool { return slices.Contains(crossing, f) })
 	for _, f := range resumed {
 		r := t.resumptionOf(f)
 		if f.Last = r.last; r.shown {
@@ -186,7 +187,7 @@ func (t *placeTurn) endResumptions(over func(*resumption) bool) (resumed []*pres
 		}
 	}
 	t.resuming = slices.DeleteFunc(t.resuming, func(r resumption) bool {
-		placeIsGone := !slices.ContainsFunc(t.Fences, func(f presence.Fence) bool { return r.isOf(&f) })
+		placeIsGone := !slices.ContainsFunc(t.Fences, func(f model.Fence) bool { return r.isOf(&f) })
 		return placeIsGone || over(&r)
 	})
 	return resumed
@@ -217,15 +218,15 @@ func (t *placeTurn) withdrawAssumptions() {
 }
 
 // storeWithheld sets the stored side back to the time and the shares of f.
-func (t *placeTurn) storeWithheld(f *presence.Fence) {
-	t.observeAt(&presence.Observation{
-		Kind: presence.PlaceAlert, Place: f.ID, Rev: f.Rev, TS: f.Last, Shares: f.Shares, Stays: true, Quiet: true,
+func (t *placeTurn) storeWithheld(f *model.Fence) {
+	t.observeAt(&model.Observation{
+		Kind: model.PlaceAlert, Place: f.ID, Rev: f.Rev, TS: f.Last, Shares: f.Shares, Stays: true, Quiet: true,
 	}, f)
 }
 
 // observeCrossing records a crossing. An arrival at the present position is dated by the present shares.
 // The store excludes the restricted friends. The side keeps its earlier shares.
-func (t *placeTurn) observeCrossing(o *presence.Observation, f *presence.Fence) {
+func (t *placeTurn) observeCrossing(o *model.Observation, f *model.Fence) {
 	atPosition := !t.late && t.position != nil && o.TS == t.position.TS
 	if mayBeWithheld := o.TS < t.lifted().lastEndForFriends(); !o.On || !atPosition || !mayBeWithheld {
 		t.observeAt(o, f)
@@ -240,6 +241,6 @@ func (t *placeTurn) observeCrossing(o *presence.Observation, f *presence.Fence) 
 func (t *placeTurn) followRetaken() {
 	end := t.lifted().lastEndForFriends()
 	if retaken := t.Stop.Last < end && end <= t.position.TS; retaken && len(t.unordered) == 0 {
-		t.follow(new(position.FixOf(t.position)), presence.NoRegion)
+		t.follow(new(position.FixOf(t.position)), model.NoRegion)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -16,12 +17,12 @@ func (p *publishState) empty() bool { return len(p.stale) == 0 }
 
 // publish tells other services if f has come into the view, or has left it for reason.
 // A change of distance is withheld while either position is an unconfirmed jump.
-func (t *turn) publish(f *friend, reason presence.Reason) {
-	if !t.cfg.Published || f.has(near) == f.has(published) || reason == presence.Away && t.withholds(f) {
+func (t *turn) publish(f *friend, reason model.Reason) {
+	if !t.cfg.Published || f.has(near) == f.has(published) || reason == model.Away && t.withholds(f) {
 		return
 	}
 	f.put(published, f.has(near))
-	change := &presence.Transition{User: t.id, Friend: f.id(), Near: f.has(near), At: t.now, Session: t.session}
+	change := &model.Transition{User: t.id, Friend: f.id(), Near: f.has(near), At: t.now, Session: t.session}
 	if change.Near {
 		change.Distance = t.item(f).Distance
 	}
@@ -38,7 +39,7 @@ func (t *turn) publishEnd() {
 	}
 	for i := range t.active {
 		if f := &t.active[i]; f.has(published) {
-			t.out.Publish(&presence.Transition{User: t.id, Friend: f.id(), At: t.now, Session: t.session})
+			t.out.Publish(&model.Transition{User: t.id, Friend: f.id(), At: t.now, Session: t.session})
 		}
 	}
 	if t.extra == nil {
@@ -46,7 +47,7 @@ func (t *turn) publishEnd() {
 	}
 	for _, id := range t.extra.stale {
 		if f := t.find(id); f == nil || !f.has(published) {
-			t.out.Publish(&presence.Transition{User: t.id, Friend: id, At: t.now, Session: t.session})
+			t.out.Publish(&model.Transition{User: t.id, Friend: id, At: t.now, Session: t.session})
 		}
 	}
 }
@@ -66,7 +67,7 @@ func (t *turn) onReview(m *actors.Review) {
 		}
 		missing = append(missing, id)
 		if !contains(m.Spare, id) {
-			t.out.Publish(&presence.Transition{User: t.id, Friend: id, At: t.now, Session: max(t.session, m.Session)})
+			t.out.Publish(&model.Transition{User: t.id, Friend: id, At: t.now, Session: max(t.session, m.Session)})
 		}
 	}
 	t.answerReview(m, missing)
@@ -74,7 +75,7 @@ func (t *turn) onReview(m *actors.Review) {
 		f := &t.active[i]
 		if _, told := slices.BinarySearch(m.Near, f.id()); f.has(near) {
 			f.put(published, told)
-			t.publish(f, presence.Away)
+			t.publish(f, model.Away)
 		}
 	}
 }

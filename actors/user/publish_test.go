@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -32,7 +33,7 @@ func (s *scene) watchPublished(id presence.UserID, e *actors.Effect) {
 	p := &s.published
 	switch e.Kind {
 	case actors.Publish:
-		t := e.Value.(*presence.Transition)
+		t := e.Value.(*model.Transition)
 		if t.User != id || !t.Near && t.Distance != 0 {
 			s.fail("%d publishes %+v", id, t)
 		}

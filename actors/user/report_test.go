@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -33,7 +34,7 @@ func TestU6_OfABacklogTheFewFixesDo(t *testing.T) {
 			a.Reset()
 			b.Reset()
 		}
-		var kept []presence.Fix // not acknowledged
+		var kept []model.Fix // not acknowledged
 		var ahead time.Duration
 		set := false // the clock, since kept was empty
 		for seq := range uint64(100) {
@@ -41,14 +42,14 @@ func TestU6_OfABacklogTheFewFixesDo(t *testing.T) {
 			if !set && rng.IntN(20) == 0 {
 				ahead, set = clocks[rng.IntN(len(clocks))], true
 			}
-			kept = append(kept, presence.Fix{At: geo.Point{Lat: int32(seq + 1)}, Seq: seq, Sent: presence.Millis(now.Add(ahead).UnixMilli())})
+			kept = append(kept, model.Fix{At: geo.Point{Lat: int32(seq + 1)}, Seq: seq, Sent: presence.Millis(now.Add(ahead).UnixMilli())})
 			kept[len(kept)-1].Accuracy = []float32{0, 20, 800, 2000}[rng.IntN(4)]
 			if rng.IntN(3) != 0 {
 				continue
 			}
-			batch := &presence.Batch{Device: "phone", Conn: 1, Received: presence.Micros(now.UnixMicro())}
+			batch := &model.Batch{Device: "phone", Conn: 1, Received: presence.Micros(now.UnixMicro())}
 			for _, fix := range kept {
-				if fix.TS = fix.Sent; fix.Sent > presence.Millis(now.UnixMilli())+presence.Ahead {
+				if fix.TS = fix.Sent; fix.Sent > presence.Millis(now.UnixMilli())+model.Ahead {
 					fix.TS = presence.Millis(now.UnixMilli())
 				}
 				batch.Fixes = append(batch.Fixes, fix)
@@ -70,7 +71,7 @@ func TestU6_OfABacklogTheFewFixesDo(t *testing.T) {
 
 func TestU6_WhatIsLeftOutIsCounted(t *testing.T) {
 	at := geo.Point{Lat: 1}
-	m := user.NewReport(&presence.Batch{Received: 100_000_000, Fixes: []presence.Fix{
+	m := user.NewReport(&model.Batch{Received: 100_000_000, Fixes: []model.Fix{
 		{At: at, Seq: 1, TS: 99_000, Sent: 99_000},
 		{At: at, Seq: 2, TS: 99_900, Sent: 99_900},
 		{At: at, Seq: 3, TS: 100_000, Sent: 900_000},
@@ -91,9 +92,9 @@ func TestU7_ABacklogThatEndsWithACoarseFixLocatesTheUser(t *testing.T) {
 	tw.fix("ann", home)
 	now := presence.Millis(tw.world.Now.UnixMilli())
 	tw.batch("bob",
-		presence.Fix{At: geo.Offset(home, 300, 0), Seq: 1, TS: now - 60_000, Accuracy: 10},
-		presence.Fix{At: geo.Offset(home, 900, 0), Seq: 2, TS: now - 30_000, Accuracy: 2000},
-		presence.Fix{At: geo.Offset(home, 4800, 0), Seq: 3, TS: now, Accuracy: 2000})
+		model.Fix{At: geo.Offset(home, 300, 0), Seq: 1, TS: now - 60_000, Accuracy: 10},
+		model.Fix{At: geo.Offset(home, 900, 0), Seq: 2, TS: now - 30_000, Accuracy: 2000},
+		model.Fix{At: geo.Offset(home, 4800, 0), Seq: 3, TS: now, Accuracy: 2000})
 	require.Len(t, tw.inspect("bob").Near, 1)
 	near := tw.inspect("ann").Near
 	require.Len(t, near, 1)
@@ -110,8 +111,8 @@ func TestU7_AFriendWhoIsNearSeesTheCoarseEndOfABacklog(t *testing.T) {
 	}
 	tw.wait(time.Minute)
 	now := presence.Millis(tw.world.Now.UnixMilli())
-	last := presence.Fix{At: geo.Offset(home, 4800, 0), Seq: 11, TS: now, Accuracy: 2000}
-	tw.batch("bob", presence.Fix{At: geo.Offset(home, 300, 0), Seq: 10, TS: now - 30_000, Accuracy: 10}, last)
+	last := model.Fix{At: geo.Offset(home, 4800, 0), Seq: 11, TS: now, Accuracy: 2000}
+	tw.batch("bob", model.Fix{At: geo.Offset(home, 300, 0), Seq: 10, TS: now - 30_000, Accuracy: 10}, last)
 	near := tw.inspect("ann").Near
 	require.Len(t, near, 1)
 	require.Equal(t, last.TS, near[0].Position.TS)

@@ -3,6 +3,7 @@ package user
 import (
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -28,7 +29,7 @@ func (l *lifts) LastEndBy(by presence.Millis) (end presence.Millis) {
 func (t *turn) restart(c *position.Change) {
 	l := t.lifted()
 	if a := t.area; a != nil && c.Fix.Coarse() && l.hides(t.origin) { // the precise fixes would outweigh this one
-		a.where = presence.Whereabouts{Places: a.where.Places}
+		a.where = model.Whereabouts{Places: a.where.Places}
 	}
 	if c.Fix.Coarse() { // noteJump does this for a precise one
 		t.extra.jumpState = jumpState{}

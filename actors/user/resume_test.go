@@ -13,6 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,8 +22,8 @@ type recovery struct {
 	now     time.Time
 	cores   [3]*State
 	inboxes [3][]actors.Message
-	lead    *presence.Lead // of user 1
-	views   []int          // the sizes of user 1's full views
+	lead    *model.Lead // of user 1
+	views   []int       // the sizes of user 1's full views
 	story   []string
 }
 
@@ -35,13 +36,13 @@ func (r *recovery) step(id presence.UserID, m actors.Message) (reply any) {
 		case actors.Send:
 			r.inboxes[other] = append(r.inboxes[other], e.Message)
 		case actors.LoadFriends:
-			loaded := &actors.FriendsLoaded{Self: presence.PublicID(fmt.Sprint("u", id)), AsOf: 1, Friends: []presence.Friendship{{Friend: other, Public: "other", Rev: 1}}}
+			loaded := &actors.FriendsLoaded{Self: presence.PublicID(fmt.Sprint("u", id)), AsOf: 1, Friends: []model.Friendship{{Friend: other, Public: "other", Rev: 1}}}
 			if id == 1 {
 				loaded.Lead = r.lead
 			}
 			r.inboxes[id] = append(r.inboxes[id], loaded)
 		case actors.LoadFriend:
-			r.inboxes[id] = append(r.inboxes[id], &actors.FriendLoaded{Friends: true, Friendship: presence.Friendship{Friend: other, Rev: 1}})
+			r.inboxes[id] = append(r.inboxes[id], &actors.FriendLoaded{Friends: true, Friendship: model.Friendship{Friend: other, Rev: 1}})
 		case actors.Locate:
 			r.inboxes[id] = append(r.inboxes[id], &actors.Located{Online: []presence.UserID{other}})
 		case actors.Push:
@@ -51,7 +52,7 @@ func (r *recovery) step(id presence.UserID, m actors.Message) (reply any) {
 		case actors.Reply:
 			reply = e.Value
 		}
-		if lead, ok := e.Value.(*presence.Lead); ok && id == 1 {
+		if lead, ok := e.Value.(*model.Lead); ok && id == 1 {
 			r.lead = lead
 		}
 	}
@@ -79,20 +80,20 @@ func TestResume_NoOrderOfEventsGivesAnIncompleteView(t *testing.T) {
 	cfg.Cached, cfg.Routed, cfg.Published = true, true, true
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		r := &recovery{lead: new(presence.Lead), now: time.UnixMilli(1_800_000_000_000), cores: [3]*State{1: New(&cfg, 1, 1), 2: New(&cfg, 2, 1)}}
-		devices := []presence.DeviceID{"phone", "tablet"}[:1+random.IntN(2)]
-		fix := presence.Fix{At: geo.Point{Lat: 1e7}, Accuracy: presence.Unset(), Speed: presence.Unset()}
+		r := &recovery{lead: new(model.Lead), now: time.UnixMilli(1_800_000_000_000), cores: [3]*State{1: New(&cfg, 1, 1), 2: New(&cfg, 2, 1)}}
+		devices := []model.DeviceID{"phone", "tablet"}[:1+random.IntN(2)]
+		fix := model.Fix{At: geo.Point{Lat: 1e7}, Accuracy: presence.Unset(), Speed: presence.Unset()}
 		advance := func(d time.Duration) {
 			r.now = r.now.Add(d)
 			fix.Seq, fix.TS, fix.At = fix.Seq+1, presence.Millis(r.now.UnixMilli()), geo.Offset(fix.At, 15*d.Seconds(), 0)
 			fix.Sent = fix.TS
 		}
 		report := func(id presence.UserID, d int) {
-			conn := presence.ConnID(d + 1)
+			conn := model.ConnID(d + 1)
 			r.step(id, &actors.Attach{Conn: conn, Device: devices[d]})
-			r.step(id, &actors.Report{Batch: &presence.Batch{User: id, Conn: conn, Device: devices[d], Fixes: []presence.Fix{fix}}})
+			r.step(id, &actors.Report{Batch: &model.Batch{User: id, Conn: conn, Device: devices[d], Fixes: []model.Fix{fix}}})
 		}
-		var cached, stored presence.Fix // either may lack the last fix
+		var cached, stored model.Fix // either may lack the last fix
 		for i := range 3 {
 			advance(30 * time.Second)
 			report(2, 0)
@@ -107,7 +108,7 @@ func TestResume_NoOrderOfEventsGivesAnIncompleteView(t *testing.T) {
 				stored = fix
 			}
 		}
-		var record []presence.LeadDevice // as it is stored, without positions
+		var record []model.LeadDevice // as it is stored, without positions
 		text, err := json.Marshal(r.lead.Devices)
 		require.NoError(t, errors.Join(err, json.Unmarshal(text, &record)))
 		if r.lead.Devices = record; random.IntN(4) > 0 {
@@ -123,7 +124,7 @@ func TestResume_NoOrderOfEventsGivesAnIncompleteView(t *testing.T) {
 			r.step(1, &actors.Claimed{User: "u1", Session: session, Resume: c})
 		}
 		r.now, r.views, r.story = r.now.Add(8*time.Second), nil, nil
-		resume(&actors.Checkpoint{Fixes: []presence.Fix{cached}, Heard: cached.TS, Until: fix.TS + 60_000, CutOff: true})
+		resume(&actors.Checkpoint{Fixes: []model.Fix{cached}, Heard: cached.TS, Until: fix.TS + 60_000, CutOff: true})
 		for end := r.now.Add(25 * time.Second); r.now.Before(end) && len(r.story) < 30; {
 			switch random.IntN(11) {
 			case 0, 1:

@@ -2,7 +2,7 @@ package user
 
 import (
 	"github.com/kith-nearby/kith/internal/domain/revision"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // State.asOf is the only complete revision of a user's actor. All others are kept in 32 bits, as
@@ -30,12 +30,12 @@ func (s *State) learn(rev uint64) {
 }
 
 // convertShares converts the revisions of a list from one value of asOf to a later one.
-func convertShares(w *presence.Watchlist, from, to uint64) {
+func convertShares(w *model.Watchlist, from, to uint64) {
 	widened := max(revision.Full(uint32(w.Widened), from), revision.Floor(from))
 	w.Widened = revision.Shares(widened, 0, to)
 	for i := range w.Fences {
 		f := &w.Fences[i]
-		for _, r := range [...]*presence.ShareRev{&f.Shares, &f.Saved, &f.GapShares, &f.Reported} {
+		for _, r := range [...]*model.ShareRev{&f.Shares, &f.Saved, &f.GapShares, &f.Reported} {
 			*r = revision.Shares(revision.Full(uint32(*r), from), widened, to)
 		}
 	}
@@ -54,7 +54,7 @@ func (s *State) fullRev(low uint32) uint64 { return revision.Full(low, s.asOf) }
 func (s *State) newer(rev uint64, f *friend) bool { return rev > s.fullRev(f.rev) }
 
 // shareRev is the latest revision that the actor knows. All earlier changes are committed.
-func (s *State) shareRev() presence.ShareRev { return presence.ShareRev(s.asOf) }
+func (s *State) shareRev() model.ShareRev { return model.ShareRev(s.asOf) }
 
 // verifyOld follows a change that was applied. One from before the floor may have replaced a later
 // one from before the floor, so the store must decide.

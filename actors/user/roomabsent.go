@@ -3,7 +3,7 @@ package user
 import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 func (t *turn) onWatchAbsent(m *actors.WatchAbsent) {
@@ -34,5 +34,5 @@ func wants(d *device, m *actors.News) bool {
 	if d.Is(position.AbsentEvents) {
 		return !m.Refresh
 	}
-	return m.News.Event != presence.AbsentChanged
+	return m.News.Event != model.AbsentChanged
 }

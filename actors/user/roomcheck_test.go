@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -14,7 +15,7 @@ func TestPeersOfARoomRepeatEnterTogether(t *testing.T) {
 	cfg := Default()
 	cfg.RoomCheck = actors.RoomCheck
 	slots := map[presence.Millis]bool{}
-	for room := range presence.RoomKey(3) {
+	for room := range model.RoomKey(3) {
 		for now := presence.Millis(1e12); now < 1e12+5000; now += 37 {
 			peer := turn{State: New(&cfg, 1, 1), now: now}
 			wait := peer.untilRoomCheck(room)

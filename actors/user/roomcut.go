@@ -3,6 +3,8 @@ package user
 import (
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -10,7 +12,7 @@ import (
 // then tells the clients that all positions are hidden, until the room sends its next state (U30).
 
 // notePeers keeps the list of the other peers of a room on another node. Moves cost nothing.
-func (in *inRoom) notePeers(n *presence.RoomNews) {
+func (in *inRoom) notePeers(n *model.RoomNews) {
 	if in.node == 0 {
 		in.peers = nil
 		return
@@ -21,30 +23,30 @@ func (in *inRoom) notePeers(n *presence.RoomNews) {
 		}
 	}
 	switch n.Event {
-	case presence.RoomState:
+	case model.RoomState:
 		in.peers = in.peers[:0]
 		for i := range n.State.Peers {
 			add(n.State.Peers[i].User)
 		}
-	case presence.PeerCame:
+	case model.PeerCame:
 		if !slices.Contains(in.peers, n.Peer.User) {
 			add(n.Peer.User)
 		}
-	case presence.PeerLeft:
+	case model.PeerLeft:
 		in.peers = slices.DeleteFunc(in.peers, func(user presence.PublicID) bool { return user == n.User })
 	}
 }
 
 // withdrawRooms withdraws the positions that clients have from the rooms on these nodes.
-func (t *turn) withdrawRooms(nodes presence.Nodes) {
+func (t *turn) withdrawRooms(nodes mesh.Nodes) {
 	for i := range t.rooms() {
 		in := &t.rooms()[i]
 		if !nodes.Has(in.node) || len(in.peers) == 0 {
 			continue
 		}
-		news := &presence.RoomNews{Room: in.stay.ID, Event: presence.PeersMoved}
+		news := &model.RoomNews{Room: in.stay.ID, Event: model.PeersMoved}
 		for _, user := range in.peers {
-			news.Positions = append(news.Positions, presence.RoomPosition{User: user})
+			news.Positions = append(news.Positions, model.RoomPosition{User: user})
 		}
 		in.peers = nil
 		for _, conn := range t.Connections() {

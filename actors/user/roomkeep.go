@@ -2,6 +2,7 @@ package user
 
 import (
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -12,7 +13,7 @@ const keepEvery = presence.Millis(30_000)
 type keeping struct {
 	saved  actors.Shown
 	saveAt presence.Millis // the earliest time for the next
-	asOf   uint64          // see presence.KeptPosition.Rev
+	asOf   uint64          // see model.KeptPosition.Rev
 }
 
 // keepPosition stores what the room may show, if that has changed and it is time.
@@ -26,7 +27,7 @@ func (t *turn) keepPosition(in *inRoom, shown actors.Shown) {
 		t.wakeBy(in.saveAt)
 	default:
 		in.saved, in.saveAt = shown, t.now+keepEvery
-		t.out.Call(&presence.KeptPosition{
+		t.out.Call(&model.KeptPosition{
 			Room: in.stay.Room, User: t.id, Rev: max(in.asOf, in.stay.Visit), Taken: t.now, Exact: shown.Exact, Area: shown.Area,
 		})
 	}

@@ -2,12 +2,13 @@ package user
 
 import (
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // oldestLive returns the time of the oldest report that is not stale now.
 func (t *turn) oldestLive() presence.Millis {
-	return t.now + 1 - presence.StaleAt(0, millis(t.cfg.StaleAfter), t.lasts())
+	return t.now + 1 - model.StaleAt(0, millis(t.cfg.StaleAfter), t.lasts())
 }
 
 // redateLinks follows the first read. A link may have been entered while the position was provisional.

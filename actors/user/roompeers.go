@@ -5,12 +5,13 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/domain/roompos"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 const (
 	// peersConn stands for a SeePeers where rooms expect a connection.
-	peersConn = presence.FirstWaiter
+	peersConn = model.FirstWaiter
 	// peersWithin is how long a SeePeers waits for the store and the rooms.
 	peersWithin = presence.Millis(1000)
 )
@@ -19,8 +20,8 @@ const (
 type peerQuery struct {
 	asks    []actors.Ask // at most MaxConns
 	by      presence.Millis
-	asked   []presence.RoomKey
-	pending []presence.RoomKey // of asked
+	asked   []model.RoomKey
+	pending []model.RoomKey // of asked
 	peers   []presence.RoomPeer
 }
 
@@ -75,12 +76,12 @@ func (t *turn) onPeersState(in *inRoom, m *actors.News) {
 }
 
 // takePeers adds the people in a state to the query, if it waits for that room.
-func (t *turn) takePeers(in *inRoom, state *presence.RoomView) {
+func (t *turn) takePeers(in *inRoom, state *model.RoomView) {
 	c := t.extra.calls
 	if c == nil || c.query == nil || !slices.Contains(c.query.pending, in.stay.Room) {
 		return
 	}
 	q := c.query
-	q.pending = slices.DeleteFunc(q.pending, func(key presence.RoomKey) bool { return key == in.stay.Room })
+	q.pending = slices.DeleteFunc(q.pending, func(key model.RoomKey) bool { return key == in.stay.Room })
 	q.peers = append(q.peers, roompos.ForTracker(state, in.stay.Public, t.position)...)
 }

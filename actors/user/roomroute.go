@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -15,21 +17,21 @@ const roomRetry = time.Second
 // owner's death, drain or panic and after link loss: find the owner, enter again, and ask
 // for the state if news is missing. A Down starts it at once; the periodic Enter covers the rest.
 type route struct {
-	node      presence.Node // the owner
-	known     bool          // node is set
-	monitored bool          // the room at node
-	queue     []question    // waiting for known; at most MaxConns
-	awaited   []actors.Ask  // sent to another node and not answered; the newest MaxConns
+	node      mesh.Node    // the owner
+	known     bool         // node is set
+	monitored bool         // the room at node
+	queue     []question   // waiting for known; at most MaxConns
+	awaited   []actors.Ask // sent to another node and not answered; the newest MaxConns
 
 	seq     uint64          // of the latest Enter
 	reviews uint64          // see actors.CurbsChanged
 	since   presence.Millis // when the wait for a confirmation began; 0 = confirmed
 	checkAt presence.Millis // when to enter again; 0 = never
 
-	tenure   uint64            // of the state that the clients have
-	received uint64            // News of that tenure, to compare with Seated.Sent
-	asked    []presence.ConnID // connections that wait for the state
-	askAt    presence.Millis   // the earliest time to ask again for a state that has not arrived
+	tenure   uint64          // of the state that the clients have
+	received uint64          // News of that tenure, to compare with Seated.Sent
+	asked    []model.ConnID  // connections that wait for the state
+	askAt    presence.Millis // the earliest time to ask again for a state that has not arrived
 }
 
 // question is a Say or a Signal.
@@ -81,7 +83,7 @@ func (t *turn) demonitorRoom(in *inRoom) {
 // onRoomDown enters again at the same node, which keeps its pin through a panic or a link
 // loss. If that is not confirmed, checkRoom looks for another owner.
 func (t *turn) onRoomDown(m *actors.Down) {
-	in := t.room(presence.RoomKey(m.Actor.ID))
+	in := t.room(model.RoomKey(m.Actor.ID))
 	if in == nil || m.Actor != in.address() {
 		return
 	}
@@ -180,7 +182,7 @@ const roomCheckSlots = 5
 
 // untilRoomCheck shortens RoomCheck to end at one of the room's slots, so that its peers
 // wake the node together. The slots of different rooms are spread by their keys.
-func (t *turn) untilRoomCheck(room presence.RoomKey) time.Duration {
+func (t *turn) untilRoomCheck(room model.RoomKey) time.Duration {
 	slot := uint64(max(millis(t.cfg.RoomCheck/roomCheckSlots), 1))
 	phase := uint64(room) * 0x9e3779b97f4a7c15 >> 32 // Fibonacci hashing
 	early := (uint64(t.now+millis(t.cfg.RoomCheck)) + phase) % slot

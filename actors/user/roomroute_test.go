@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,20 +18,20 @@ func TestRoomNewsOfAFormerOwnerIsDropped(t *testing.T) {
 	cfg.RoomsShared, cfg.RoomCheck = true, actors.RoomCheck
 	core := user.New(&cfg, 1, 1)
 	step := func(m actors.Message) string { return actorstest.Step(core, time.UnixMilli(1e12), m) }
-	news := func(tenure uint64, event presence.RoomEvent) string {
-		return step(&actors.News{Room: 1, Tenure: tenure, News: &presence.RoomNews{Event: event, State: &presence.RoomView{}}})
+	news := func(tenure uint64, event model.RoomEvent) string {
+		return step(&actors.News{Room: 1, Tenure: tenure, News: &model.RoomNews{Event: event, State: &model.RoomView{}}})
 	}
 	const state = "tell conn=7 state v=0 n=0 peers=0 messages=0\n"
 	step(&actors.Attach{Conn: 7, Device: "phone"})
-	step(&actors.Join{Conn: 7, Stay: presence.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Tenure: 2}})
+	step(&actors.Join{Conn: 7, Stay: model.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Tenure: 2}})
 	require.Contains(t, step(&actors.RoomFound{Room: 1, Owner: 3}), "start room:1@3 enter")
 
-	require.Empty(t, news(1, presence.RoomState), "the client may have seen tenure 2 on an earlier connection")
-	require.Equal(t, state, news(2, presence.RoomState))
-	require.Empty(t, news(3, presence.PeersMoved), "nothing of a tenure precedes its state")
-	require.Equal(t, "tell conn=7 moved\n"+state, news(3, presence.RoomState))
-	require.Empty(t, news(2, presence.RoomState))
-	require.Empty(t, news(2, presence.PeersMoved))
+	require.Empty(t, news(1, model.RoomState), "the client may have seen tenure 2 on an earlier connection")
+	require.Equal(t, state, news(2, model.RoomState))
+	require.Empty(t, news(3, model.PeersMoved), "nothing of a tenure precedes its state")
+	require.Equal(t, "tell conn=7 moved\n"+state, news(3, model.RoomState))
+	require.Empty(t, news(2, model.RoomState))
+	require.Empty(t, news(2, model.PeersMoved))
 	require.NotContains(t, step(&actors.Superseded{Session: 2}), "room:1", "a handover does not leave the room")
 }
 
@@ -40,7 +41,7 @@ func TestRoomDownStartsTheRepair(t *testing.T) {
 	core := user.New(&cfg, 1, 1)
 	step := func(m actors.Message) string { return actorstest.Step(core, time.UnixMilli(1e12), m) }
 	down := &actors.Down{Actor: actors.Address{Kind: actors.RoomKind, ID: 1, Node: 3}, Reason: actors.Panicked}
-	step(&actors.Join{Stay: presence.Stay{Room: 1, ID: "r", User: 1, Visit: 1}})
+	step(&actors.Join{Stay: model.Stay{Room: 1, ID: "r", User: 1, Visit: 1}})
 	require.Contains(t, step(&actors.RoomFound{Room: 1, Owner: 3}), "\nmonitor room:1@3")
 	step(&actors.Seated{Room: 1, Node: 3})
 	require.Regexp(t, "start room:1@3 enter.*\nmonitor room:1@3", step(down))
@@ -48,7 +49,7 @@ func TestRoomDownStartsTheRepair(t *testing.T) {
 
 	step(&actors.RoomFound{Room: 1, Owner: 4})
 	require.Regexp(t, "^demonitor room:1@4\nstart room:1@5 .*\nmonitor room:1@5", step(&actors.RoomFound{Room: 1, Owner: 5}))
-	require.Contains(t, step(&actors.News{Room: 1, Visit: 1, Last: true, News: &presence.RoomNews{}}), "demonitor room:1@5")
+	require.Contains(t, step(&actors.News{Room: 1, Visit: 1, Last: true, News: &model.RoomNews{}}), "demonitor room:1@5")
 }
 
 func TestAMessageToAFormerOwnerIsRefusedAtOnce(t *testing.T) {
@@ -66,7 +67,7 @@ func TestAMessageToAFormerOwnerIsRefusedAtOnce(t *testing.T) {
 		return asks
 	}
 	for _, m := range []actors.Message{
-		&actors.Join{Stay: presence.Stay{Room: 1, ID: "r", User: 1, Visit: 1}}, &actors.RoomFound{Room: 1, Owner: 3},
+		&actors.Join{Stay: model.Stay{Room: 1, ID: "r", User: 1, Visit: 1}}, &actors.RoomFound{Room: 1, Owner: 3},
 		&actors.Say{Ask: 1, Room: "r"}, &actors.Say{Ask: 2, Room: "r"}, &actors.Answered{Ask: 1}, &actors.RoomFound{Room: 1, Owner: 3},
 	} {
 		require.Empty(t, replies(m))
@@ -82,13 +83,13 @@ func TestADeletedGuestWaitsOnceForTheRoomsReason(t *testing.T) {
 	deleted := func() string {
 		core = user.New(&cfg, presence.MaxUserID+2, 1)
 		step(&actors.Attach{Conn: 7, Device: "phone"})
-		step(&actors.Join{Conn: 7, Stay: presence.Stay{Room: 1, ID: "r", Visit: 1}})
-		step(&actors.Report{Batch: &presence.Batch{Device: "phone", Conn: 7, Fixes: []presence.Fix{{At: point(t, 47, 9), Seq: 1, TS: 1e12}}}})
+		step(&actors.Join{Conn: 7, Stay: model.Stay{Room: 1, ID: "r", Visit: 1}})
+		step(&actors.Report{Batch: &model.Batch{Device: "phone", Conn: 7, Fixes: []model.Fix{{At: point(t, 47, 9), Seq: 1, TS: 1e12}}}})
 		return step(&actors.FriendsLoaded{Gone: true})
 	}
 
 	require.NotContains(t, deleted(), "close conn=7")
-	kicked := &presence.RoomNews{Room: "r", Event: presence.RoomClosed, Why: presence.WhyKicked}
+	kicked := &model.RoomNews{Room: "r", Event: model.RoomClosed, Why: presence.WhyKicked}
 	require.Contains(t, step(&actors.News{Room: 1, Visit: 1, Last: true, News: kicked}), "tell conn=7 closed kicked")
 
 	deleted()
@@ -104,12 +105,12 @@ func TestU30_ThePositionsOfAnUnreachableRoomAreWithdrawn(t *testing.T) {
 		core := user.New(&cfg, 1, 1)
 		step := func(m actors.Message) string { return actorstest.Step(core, time.UnixMilli(1e12), m) }
 		step(&actors.Attach{Conn: 7, Device: "phone"})
-		step(&actors.Join{Conn: 7, Stay: presence.Stay{Room: 1, ID: "r", User: 1, Public: "ben", Visit: 1}})
+		step(&actors.Join{Conn: 7, Stay: model.Stay{Room: 1, ID: "r", User: 1, Public: "ben", Visit: 1}})
 		step(&actors.RoomFound{Room: 1, Owner: 1})
-		for _, n := range []*presence.RoomNews{
-			{Event: presence.RoomState, State: &presence.RoomView{Peers: []presence.RoomPeer{{User: "ana"}, {User: "ben"}, {User: "cy"}}}},
-			{Event: presence.PeerCame, Peer: &presence.RoomPeer{User: "dan"}},
-			{Event: presence.PeerLeft, User: "cy"},
+		for _, n := range []*model.RoomNews{
+			{Event: model.RoomState, State: &model.RoomView{Peers: []presence.RoomPeer{{User: "ana"}, {User: "ben"}, {User: "cy"}}}},
+			{Event: model.PeerCame, Peer: &presence.RoomPeer{User: "dan"}},
+			{Event: model.PeerLeft, User: "cy"},
 		} {
 			step(&actors.News{Room: 1, Tenure: 1, Sent: 1, News: n})
 		}
@@ -117,7 +118,7 @@ func TestU30_ThePositionsOfAnUnreachableRoomAreWithdrawn(t *testing.T) {
 		var out actors.Outbox
 		core.Step(time.UnixMilli(1e12), cut, &out)
 		require.Len(t, out.Effects, 1)
-		require.Equal(t, []presence.RoomPosition{{User: "ana"}, {User: "dan"}}, out.Effects[0].Value.(*presence.RoomNews).Positions)
+		require.Equal(t, []model.RoomPosition{{User: "ana"}, {User: "dan"}}, out.Effects[0].Value.(*model.RoomNews).Positions)
 		require.Empty(t, step(cut))
 		require.Contains(t, step(&actors.Seated{Room: 1, Node: 1, Tenure: 1, Seq: 2, Sent: 3}), "enter", "it asks for the state")
 	}

@@ -5,12 +5,13 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/domain/followlink"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // roomState is the rooms that the user is in.
 type roomState struct {
-	rooms []inRoom   // at most presence.MaxRooms and followlink.MaxLinks, which the store enforces
+	rooms []inRoom   // at most model.MaxRooms and followlink.MaxLinks, which the store enforces
 	calls *roomCalls // nil = none
 }
 
@@ -35,11 +36,11 @@ func (s *State) roomCalls() *roomCalls {
 
 // inRoom is a room that the user is in, and what it was told last.
 type inRoom struct {
-	stay  presence.Stay
+	stay  model.Stay
 	shown actors.Shown
-	told  []presence.ConnID // which connections have its state: only these are told the rest
-	left  bool              // the user is there no more, and the room has not heard of it
-	part  *actors.Part      // repeated while left
+	told  []model.ConnID // which connections have its state: only these are told the rest
+	left  bool           // the user is there no more, and the room has not heard of it
+	part  *actors.Part   // repeated while left
 	cell  coarseCell
 	peers []presence.PublicID // the other peers in the clients' view; kept only for a room on another node
 
@@ -90,7 +91,7 @@ func (t *turn) inRooms(m actors.Message) {
 }
 
 // room returns the user's place in a room, or nil.
-func (s *State) room(key presence.RoomKey) *inRoom {
+func (s *State) room(key model.RoomKey) *inRoom {
 	if s.extra == nil {
 		return nil
 	}
@@ -137,7 +138,7 @@ func (t *turn) onJoin(m *actors.Join) {
 	if in.left {
 		return
 	}
-	in.asked = slices.DeleteFunc(in.asked, func(conn presence.ConnID) bool { return conn == m.Conn || t.closed(conn) })
+	in.asked = slices.DeleteFunc(in.asked, func(conn model.ConnID) bool { return conn == m.Conn || t.closed(conn) })
 	if m.Conn != 0 {
 		in.asked = append(in.asked, m.Conn)
 	}
@@ -151,7 +152,7 @@ func (s *State) rooms() []inRoom {
 	return s.extra.rooms
 }
 
-func (s *State) closed(conn presence.ConnID) bool {
+func (s *State) closed(conn model.ConnID) bool {
 	return !slices.ContainsFunc(s.devices(), func(d device) bool { return d.Conn == conn })
 }
 
@@ -225,21 +226,21 @@ func (t *turn) onQuit(m *actors.Quit) {
 	if in := t.room(m.Room); in != nil && !in.left && (m.Visit == 0 || in.stay.Visit <= m.Visit) {
 		in.left, in.part = true, &actors.Part{User: t.id, Room: m.Room, Visit: in.stay.Visit, Why: m.Why, Conn: m.Conn}
 		t.enterRoom(in, actors.Enter{})
-		in.told = slices.DeleteFunc(in.told, func(conn presence.ConnID) bool { return conn == m.Conn })
+		in.told = slices.DeleteFunc(in.told, func(conn model.ConnID) bool { return conn == m.Conn })
 	}
 	t.out.Reply(m.Ask, true)
 }
 
 // finishLeaving tells the clients what the room would have told, had it answered the Part.
 func (t *turn) finishLeaving(in *inRoom) {
-	n := &presence.RoomNews{Room: in.stay.ID, Event: presence.PeerLeft, User: in.stay.Public, Why: in.part.Why}
+	n := &model.RoomNews{Room: in.stay.ID, Event: model.PeerLeft, User: in.stay.Public, Why: in.part.Why}
 	if n.Why == presence.WhyKicked {
-		n.Event = presence.RoomClosed
+		n.Event = model.RoomClosed
 	}
 	t.onNews(&actors.News{Room: in.stay.Room, Visit: in.stay.Visit, News: n, Except: in.part.Conn, Last: true})
 }
 
-func (t *turn) leaveRoom(key presence.RoomKey) {
+func (t *turn) leaveRoom(key model.RoomKey) {
 	t.refuseQueue(t.room(key), actors.NotThere)
 	t.demonitorRoom(t.room(key))
 	t.extra.rooms = slices.DeleteFunc(t.extra.rooms, func(in inRoom) bool { return in.stay.Room == key })
@@ -265,7 +266,7 @@ func (t *turn) onNews(m *actors.News) {
 	case m.Tenure < in.stay.Tenure: // from a former owner
 	case m.Conn == peersConn:
 		t.onPeersState(in, m)
-	case m.News.Event == presence.RoomState && !m.Refresh:
+	case m.News.Event == model.RoomState && !m.Refresh:
 		t.onRoomState(in, m)
 	case m.Tenure == in.tenure: // otherwise the state was lost, and onSeated asks for it
 		in.received++
@@ -282,7 +283,7 @@ func (t *turn) onLastNews(in *inRoom, m *actors.News) {
 	if in.stay.Visit > m.Visit {
 		return // the user is there again
 	}
-	if t.leaveRoom(m.Room); m.News.Event == presence.PeerLeft && m.News.Why == presence.WhyOffline {
+	if t.leaveRoom(m.Room); m.News.Event == model.PeerLeft && m.News.Why == presence.WhyOffline {
 		t.awaitSeat(m.Room) // it was taken while the room could not reach the user
 	}
 	if t.roomCalled(m.News.Room) != nil {
@@ -307,7 +308,7 @@ func (t *turn) onRoomState(in *inRoom, m *actors.News) {
 		in.received = m.Sent
 	}
 	in.told = slices.DeleteFunc(in.told, t.closed)
-	in.asked = slices.DeleteFunc(in.asked, func(conn presence.ConnID) bool { return everyone || conn == m.Conn })
+	in.asked = slices.DeleteFunc(in.asked, func(conn model.ConnID) bool { return everyone || conn == m.Conn })
 	for _, conn := range t.Connections() {
 		switch {
 		case !everyone && conn != m.Conn, in.left && conn == in.part.Conn:
@@ -315,7 +316,7 @@ func (t *turn) onRoomState(in *inRoom, m *actors.News) {
 		case !slices.Contains(in.told, conn):
 			in.told = append(in.told, conn)
 		case moved:
-			t.out.Tell(conn, &presence.RoomNews{Room: in.stay.ID, Event: presence.RoomMoved, V: m.News.V})
+			t.out.Tell(conn, &model.RoomNews{Room: in.stay.ID, Event: model.RoomMoved, V: m.News.V})
 		}
 		t.out.Tell(conn, m.News)
 	}
@@ -352,7 +353,7 @@ func (t *turn) shownIn(in *inRoom) actors.Shown {
 }
 
 func (t *turn) sharedIn(in *inRoom) (shown actors.Shown) {
-	mode := presence.Tighter(t.all, t.limit(0, in.stay.Room))
+	mode := model.Tighter(t.all, t.limit(0, in.stay.Room))
 	if t.marked(late) { // the room may have gained members since, so it keeps what it has
 		if !in.stay.Hidden && mode != presence.None {
 			if shown = in.shown; mode != presence.Exact {

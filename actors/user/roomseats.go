@@ -4,17 +4,18 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // seatWait lists the full rooms that the user belongs to and waits to enter.
 type seatWait struct {
-	rooms []presence.RoomKey // at most presence.MaxRooms, which the store enforces
-	at    presence.Millis    // when to try again
+	rooms []model.RoomKey // at most model.MaxRooms, which the store enforces
+	at    presence.Millis // when to try again
 }
 
 // awaitSeat has the user enter a full room once it has a seat.
-func (t *turn) awaitSeat(room presence.RoomKey) {
+func (t *turn) awaitSeat(room model.RoomKey) {
 	if t.cfg.RoomCheck == 0 {
 		return
 	}
@@ -47,7 +48,7 @@ func (t *turn) onSeats(request actors.ResumeStays, m *actors.Result) {
 		t.awaitSeat(request.Room)
 		return
 	}
-	for _, stay := range m.Value.([]presence.Stay) {
+	for _, stay := range m.Value.([]model.Stay) {
 		t.onJoin(&actors.Join{Stay: stay, Full: stay.Visit == 0})
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // The link drops a state that it cannot decode, and delivers the Seated that follows.
@@ -31,7 +31,7 @@ func TestAStateThatNeverArrivesIsRequestedOnceASecond(t *testing.T) {
 				require.Less(t, requests, 100, "the user and the room loop")
 			}
 			if enter.Behind && decodable {
-				step(&actors.News{Room: 1, Tenure: 1, Sent: sent, News: &presence.RoomNews{Event: presence.RoomState, State: &presence.RoomView{}}})
+				step(&actors.News{Room: 1, Tenure: 1, Sent: sent, News: &model.RoomNews{Event: model.RoomState, State: &model.RoomView{}}})
 			}
 			step(&actors.Seated{Room: 1, Node: 3, Tenure: 1, Seq: enter.Seq, Sent: sent})
 		}
@@ -43,7 +43,7 @@ func TestAStateThatNeverArrivesIsRequestedOnceASecond(t *testing.T) {
 		}
 	}
 	step(&actors.Attach{Conn: 7, Device: "phone"})
-	step(&actors.Join{Conn: 7, Stay: presence.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Tenure: 1}})
+	step(&actors.Join{Conn: 7, Stay: model.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Tenure: 1}})
 	step(&actors.RoomFound{Room: 1, Owner: 3})
 	require.Equal(t, 2, requests, "one for the join, and one repair")
 	pass(3 * time.Second)

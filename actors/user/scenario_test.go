@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -132,9 +133,9 @@ func TestU6_BurstCountsAsItsNewestFix(t *testing.T) {
 	tw.fix("bob", geo.Offset(home, 5000, 0))
 	now := presence.Millis(tw.world.Now.UnixMilli())
 	tw.batch("bob",
-		presence.Fix{At: geo.Offset(home, 5000, 0), Seq: 10, TS: now - 3000},
-		presence.Fix{At: home, Seq: 11, TS: now - 2000},
-		presence.Fix{At: geo.Offset(home, 5000, 0), Seq: 12, TS: now - 1000})
+		model.Fix{At: geo.Offset(home, 5000, 0), Seq: 10, TS: now - 3000},
+		model.Fix{At: home, Seq: 11, TS: now - 2000},
+		model.Fix{At: geo.Offset(home, 5000, 0), Seq: 12, TS: now - 1000})
 	tw.told("ann")
 }
 
@@ -145,7 +146,7 @@ func TestU6_BacklogMovesNobody(t *testing.T) {
 	tw.fix("bob", geo.Offset(home, 5000, 0))
 	now := presence.Millis(tw.world.Now.UnixMilli())
 	for i := range 20 {
-		tw.batch("bob", presence.Fix{At: home, Seq: uint64(100 + i), TS: now - 900_000 + presence.Millis(i*1000)})
+		tw.batch("bob", model.Fix{At: home, Seq: uint64(100 + i), TS: now - 900_000 + presence.Millis(i*1000)})
 	}
 	tw.told("ann")
 	require.Equal(t, uint64(20), tw.world.Counts[actors.FixLate])
@@ -153,7 +154,7 @@ func TestU6_BacklogMovesNobody(t *testing.T) {
 
 func TestU6_DuplicateChangesNothing(t *testing.T) {
 	tw, home := pairOf(t, 1000)
-	fix := presence.Fix{At: geo.Offset(home, 500, 0), Seq: 1, TS: presence.Millis(tw.world.Now.UnixMilli())}
+	fix := model.Fix{At: geo.Offset(home, 500, 0), Seq: 1, TS: presence.Millis(tw.world.Now.UnixMilli())}
 	tw.batch("bob", fix)
 	tw.told("ann", "enter bob 500 m")
 	tw.wait(time.Minute)
@@ -164,7 +165,7 @@ func TestU6_DuplicateChangesNothing(t *testing.T) {
 
 func TestU6_ClockAheadDoesNotFreezeADevice(t *testing.T) {
 	tw, home := pairOf(t, 1000)
-	ahead := func(f *presence.Fix) { f.TS += 50_000; f.Sent = f.TS }
+	ahead := func(f *model.Fix) { f.TS += 50_000; f.Sent = f.TS }
 	tw.fix("bob", geo.Offset(home, 5000, 0), ahead)
 	tw.wait(10 * time.Second)
 	tw.fix("bob", geo.Offset(home, 500, 0)) // the clock was set right
@@ -266,12 +267,12 @@ func TestU9_SameDeviceReplacesItsOlderConnection(t *testing.T) {
 func TestU13_NinthConnectionClosesTheOldest(t *testing.T) {
 	tw := newTown(t, 1000, "ann")
 	for i := range user.MaxConns + 1 {
-		tw.connect("ann", presence.DeviceID(rune('a'+i)))
+		tw.connect("ann", model.DeviceID(rune('a'+i)))
 	}
 	tw.told("ann", "close 4003")
 	require.Equal(t, user.MaxConns, tw.inspect("ann").Connections)
 	for i := range 100 { // reports of ever new devices are bounded too
-		tw.world.Send(tw.at("ann"), &actors.Rest{Device: presence.DeviceID(rune('A' + i))})
+		tw.world.Send(tw.at("ann"), &actors.Rest{Device: model.DeviceID(rune('A' + i))})
 	}
 	require.Equal(t, user.MaxConns, tw.inspect("ann").Connections)
 }
@@ -330,7 +331,7 @@ func TestU5_NobodyEntersOnAnOutdatedPosition(t *testing.T) {
 func TestU4_AreaShowsTheGridOnly(t *testing.T) {
 	tw, home := pairOf(t, 5000)
 	tw.share("bob", "ann", presence.Area, 0)
-	tw.fix("bob", geo.Offset(home, 1234, 56), func(f *presence.Fix) { f.Speed, f.Heading, f.Accuracy = 1, 2, 3 })
+	tw.fix("bob", geo.Offset(home, 1234, 56), func(f *model.Fix) { f.Speed, f.Heading, f.Accuracy = 1, 2, 3 })
 	shown := tw.inspect("ann").Near[0].Position
 	require.Equal(t, presence.Area, shown.Precision)
 	require.True(t, shown.At == presence.AreaGrid.Snap(geo.Offset(home, 1234, 56)))
@@ -446,11 +447,11 @@ func TestU1_OneTunnelIsNotUsual(t *testing.T) {
 func TestU6_APingIsAStill(t *testing.T) {
 	tw := newTown(t, 1000, "ann", "bob")
 	home := point(t, 37.5, 127)
-	known := presence.Fix{At: home, Seq: 1, TS: presence.Millis(tw.world.Now.UnixMilli())}
-	ping := func(fix presence.Fix, ago time.Duration) {
+	known := model.Fix{At: home, Seq: 1, TS: presence.Millis(tw.world.Now.UnixMilli())}
+	ping := func(fix model.Fix, ago time.Duration) {
 		rests := presence.Millis(tw.world.Now.Add(-ago).UnixMilli())
-		tw.world.Start(tw.at("bob"), &actors.Report{Batch: &presence.Batch{
-			Device: "phone", Fixes: []presence.Fix{fix}, Rests: rests, Every: 15 * 60_000,
+		tw.world.Start(tw.at("bob"), &actors.Report{Batch: &model.Batch{
+			Device: "phone", Fixes: []model.Fix{fix}, Rests: rests, Every: 15 * 60_000,
 		}})
 		tw.wait(time.Second)
 	}
@@ -469,7 +470,7 @@ func TestU6_APingIsAStill(t *testing.T) {
 
 	tablet := known
 	tablet.At, tablet.TS = geo.Offset(home, 5000, 0), known.TS-1
-	tw.world.Start(tw.at("bob"), &actors.Report{Batch: &presence.Batch{Device: "tablet", Fixes: []presence.Fix{tablet}, Rests: presence.Millis(tw.world.Now.UnixMilli())}})
+	tw.world.Start(tw.at("bob"), &actors.Report{Batch: &model.Batch{Device: "tablet", Fixes: []model.Fix{tablet}, Rests: presence.Millis(tw.world.Now.UnixMilli())}})
 	tw.wait(45 * time.Minute)
 	tw.told("ann", "gone bob stale")
 	ping(known, 3*time.Hour) // of a backlog: where the phone was then

@@ -13,6 +13,8 @@ import (
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -26,7 +28,7 @@ func TestScripts(t *testing.T) {
 		cfg := user.Default()
 		cfg.Cached = strings.Contains(t.Name(), "/cached_")
 		now := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
-		core := user.New(&cfg, 1, presence.Session(now.UnixMicro()))
+		core := user.New(&cfg, 1, model.Session(now.UnixMicro()))
 		return func(line string) string {
 			c := actorstest.ParseCommand(t, line)
 			now = now.Add(c.After)
@@ -44,30 +46,30 @@ func scriptMessage(t *testing.T, c actorstest.Command, now time.Time) actors.Mes
 		}
 		return list
 	}
-	nodes := func(key string) (set presence.Nodes) {
+	nodes := func(key string) (set mesh.Nodes) {
 		for _, n := range ids(key) {
-			set.Add(presence.Node(n))
+			set.Add(mesh.Node(n))
 		}
 		return set
 	}
 	// north is a point that many metres north of the start.
 	north := func() geo.Point { return geo.Offset(point(t, 37.5, 127), float64(number("north")), 0) }
 	ts := presence.Millis(now.UnixMilli())
-	friendship := presence.Friendship{Friend: presence.UserID(number("friend")), Rev: number("rev")}
+	friendship := model.Friendship{Friend: presence.UserID(number("friend")), Rev: number("rev")}
 	switch c.Verb {
 	case "attach":
-		return &actors.Attach{Conn: presence.ConnID(number("conn")), Device: presence.DeviceID(args["device"]), Radius: float32(number("radius"))}
+		return &actors.Attach{Conn: model.ConnID(number("conn")), Device: model.DeviceID(args["device"]), Radius: float32(number("radius"))}
 	case "detach":
-		return &actors.Detach{Conn: presence.ConnID(number("conn"))}
+		return &actors.Detach{Conn: model.ConnID(number("conn"))}
 	case "fix":
-		fix := presence.Fix{At: north(), Seq: number("seq"), TS: ts - 1000*presence.Millis(number("ago")), Accuracy: float32(number("acc"))}
-		return &actors.Report{Batch: &presence.Batch{User: 1, Device: presence.DeviceID(args["device"]), Conn: presence.ConnID(number("conn")), Fixes: []presence.Fix{fix}}}
+		fix := model.Fix{At: north(), Seq: number("seq"), TS: ts - 1000*presence.Millis(number("ago")), Accuracy: float32(number("acc"))}
+		return &actors.Report{Batch: &model.Batch{User: 1, Device: model.DeviceID(args["device"]), Conn: model.ConnID(number("conn")), Fixes: []model.Fix{fix}}}
 	case "still":
-		return &actors.Rest{Device: presence.DeviceID(args["device"]), Conn: presence.ConnID(number("conn"))}
+		return &actors.Rest{Device: model.DeviceID(args["device"]), Conn: model.ConnID(number("conn"))}
 	case "loaded":
 		m := &actors.FriendsLoaded{Self: "ann", AsOf: max(1, number("as-of"))}
 		for _, id := range ids("friends") {
-			m.Friends = append(m.Friends, presence.Friendship{Friend: id, Public: presence.PublicID(fmt.Sprintf("u%d", id)), Rev: 1})
+			m.Friends = append(m.Friends, model.Friendship{Friend: id, Public: presence.PublicID(fmt.Sprintf("u%d", id)), Rev: 1})
 		}
 		return m
 	case "failed":
@@ -77,23 +79,23 @@ func scriptMessage(t *testing.T, c actorstest.Command, now time.Time) actors.Mes
 	case "located":
 		m := &actors.Located{Online: ids("online"), Partial: args["partial"] == "true"}
 		for _, n := range ids("at") {
-			m.Nodes = append(m.Nodes, presence.Node(n))
+			m.Nodes = append(m.Nodes, mesh.Node(n))
 		}
 		return m
 	case "friend":
 		return &actors.FriendLoaded{Friendship: friendship, Friends: args["is"] == "true"}
 	case "changed":
-		return &actors.FriendChanged{Friendship: friendship, Friends: args["is"] == "true", Reason: presence.Unfriended}
+		return &actors.FriendChanged{Friendship: friendship, Friends: args["is"] == "true", Reason: model.Unfriended}
 	case "share":
 		mode := modeNamed(t, args["mode"])
-		return &actors.ShareChanged{Friend: friendship.Friend, Share: presence.Share{Mode: mode}, Rev: friendship.Rev}
+		return &actors.ShareChanged{Friend: friendship.Friend, Share: model.Share{Mode: mode}, Rev: friendship.Rev}
 	case "hello":
 		c.Verb = "told"
 		told := scriptMessage(t, c, now).(*actors.Told)
 		mode := modeNamed(t, args["mode"])
-		return &actors.Hello{Told: told, Share: presence.Share{Mode: mode}, Rev: friendship.Rev, AsOf: number("as-of")}
+		return &actors.Hello{Told: told, Share: model.Share{Mode: mode}, Rev: friendship.Rev, AsOf: number("as-of")}
 	case "told":
-		m := &actors.Told{From: presence.UserID(number("from")), Node: presence.Node(number("at")), Version: presence.Version(number("v")), Radius: 8449, Heard: ts, Answer: args["answer"] == "true", Follows: args["follows"] == "true"}
+		m := &actors.Told{From: presence.UserID(number("from")), Node: mesh.Node(number("at")), Version: model.Version(number("v")), Radius: 8449, Heard: ts, Answer: args["answer"] == "true", Follows: args["follows"] == "true"}
 		m.Kind = map[string]actors.ToldKind{"not-shared": actors.NotShared, "signed-off": actors.SignedOff}[args["kind"]]
 		if m.Kind == actors.AtPosition {
 			m.At = north()
@@ -105,7 +107,7 @@ func scriptMessage(t *testing.T, c actorstest.Command, now time.Time) actors.Mes
 	case "tick":
 		return &actors.Tick{}
 	case "superseded":
-		return &actors.Superseded{Session: presence.Session(number("session"))}
+		return &actors.Superseded{Session: model.Session(number("session"))}
 	case "fenced":
 		return &actors.Fenced{}
 	case "erased":
@@ -113,7 +115,7 @@ func scriptMessage(t *testing.T, c actorstest.Command, now time.Time) actors.Mes
 	case "resync":
 		return &actors.Resync{}
 	case "displaced":
-		return &actors.Displaced{From: presence.UserID(number("from")), Version: presence.Version(number("v"))}
+		return &actors.Displaced{From: presence.UserID(number("from")), Version: model.Version(number("v"))}
 	case "cache-lost":
 		return &actors.CacheLost{Since: ts - 1000*presence.Millis(number("ago"))}
 	case "broke":

@@ -3,7 +3,7 @@ package user
 import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 func (t *turn) onWatchSelf(m *actors.WatchSelf) {
@@ -28,12 +28,12 @@ func (t *turn) pushSelf(to *device) {
 	if t.located && !t.ready {
 		return // the stored leader may still replace the position
 	}
-	self := &presence.Self{Position: t.position}
+	self := &model.Self{Position: t.position}
 	if t.position != nil {
-		self.Until = presence.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts())
+		self.Until = model.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts())
 		if d := t.set.Leader(); d != nil {
 			self.Device, self.Here, self.Mock = d.ID, d == to, d.Mock()
 		}
 	}
-	t.out.Push(to.Conn, &presence.Change{Self: self})
+	t.out.Push(to.Conn, &model.Change{Self: self})
 }

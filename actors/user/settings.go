@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,7 +18,7 @@ func (s *shareState) empty() bool { return len(s.ends) == 0 }
 // shareEnd is a share with an end, with one friend (or 0, everyone).
 type shareEnd struct {
 	friend presence.UserID
-	share  presence.Share
+	share  model.Share
 }
 
 // onShareChanged changes how the user shares, with everyone or one friend.
@@ -90,14 +91,14 @@ func (t *turn) shared(f *friend, before presence.Mode) {
 }
 
 // setShare notes how we share with f.
-func (t *turn) setShare(f *friend, share presence.Share, rev uint64) {
+func (t *turn) setShare(f *friend, share model.Share, rev uint64) {
 	f.rev = t.keepRev(rev)
 	f.setMode(share.At(t.now))
 	t.setEnd(f.id(), share)
 }
 
 // setEnd notes when a share ends, instead of what was noted before.
-func (t *turn) setEnd(id presence.UserID, share presence.Share) {
+func (t *turn) setEnd(id presence.UserID, share model.Share) {
 	t.endShare(id)
 	if share.Until > t.now {
 		x := t.more()
@@ -174,7 +175,7 @@ func (t *turn) onFriendChanged(m *actors.FriendChanged) {
 
 // onNoticed passes a notice on to every connection.
 func (t *turn) onNoticed(m *actors.Noticed) {
-	if m.Notice.Kind == presence.Changed { // perhaps a share, or a block
+	if m.Notice.Kind == model.Changed { // perhaps a share, or a block
 		t.reviewRooms()
 	}
 	notice := m.Notice
@@ -184,7 +185,7 @@ func (t *turn) onNoticed(m *actors.Noticed) {
 	t.notifyAll(notice)
 }
 
-func (t *turn) notifyAll(n presence.Notice) {
+func (t *turn) notifyAll(n model.Notice) {
 	for i := range t.devices() {
 		if conn := t.devices()[i].Conn; conn != 0 {
 			t.out.Notify(conn, n)

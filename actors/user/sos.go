@@ -2,6 +2,7 @@ package user
 
 import (
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -36,7 +37,7 @@ func (s *State) sosOn() bool {
 
 // continueSOS returns the state with which a new list replaces that of a. Friends can make the
 // actor read its list, so only a new request of the user may decide the area again.
-func (a *alerts) continueSOS(list *presence.Watchlist) sosState {
+func (a *alerts) continueSOS(list *model.Watchlist) sosState {
 	if !a.SOS || !list.SOS {
 		return sosState{}
 	}
@@ -80,7 +81,7 @@ func (t *turn) ownStaleAt(reported presence.Millis) presence.Millis {
 	if t.replaying { // history does not say whether a fix arrived late, and so had a smaller audience
 		lasts = 0
 	}
-	return presence.StaleAt(reported, millis(t.cfg.StaleAfter), lasts)
+	return model.StaleAt(reported, millis(t.cfg.StaleAfter), lasts)
 }
 
 // readBack reports whether the position was read back from history or the location cache, which
@@ -103,7 +104,7 @@ func (t *turn) forStore(p *presence.Position) *presence.Position {
 
 // waitingBehind returns the fix that waits to replace fix, or nil. The store gives it to a friend whose
 // restriction ends, because an SOS may reveal only the latest position.
-func (t *turn) waitingBehind(fix *presence.Position) *presence.Fix {
+func (t *turn) waitingBehind(fix *presence.Position) *model.Fix {
 	if fix != t.position || t.set.Recalled() || t.replaying {
 		return nil
 	}
@@ -124,7 +125,7 @@ func (t *turn) sosFix() *presence.Position {
 }
 
 // ownPosition answers an AskPosition. sent is the fix that came with an SOS, or nil.
-func (t *turn) ownPosition(sent *presence.Fix) actors.OwnPosition {
+func (t *turn) ownPosition(sent *model.Fix) actors.OwnPosition {
 	own := actors.OwnPosition{Fix: t.sosFix(), Shares: t.shareRev(), Outdated: t.position == nil || t.marked(restored)}
 	if own.Fix == nil {
 		own.Loading = !t.marked(listRead) && t.extra != nil && t.extra.syncing != nil
@@ -144,7 +145,7 @@ func (t *turn) ownPosition(sent *presence.Fix) actors.OwnPosition {
 
 // supersedes reports whether the fix that came with an SOS is shown in place of fix, which may be nil.
 // The set may have refused it as late or as a jump, or may never get it.
-func (t *turn) supersedes(sent *presence.Fix, fix *presence.Position) bool {
+func (t *turn) supersedes(sent *model.Fix, fix *presence.Position) bool {
 	if fix == nil { // friends may have seen a position that is withheld now
 		leader := t.set.Leader()
 		return leader == nil || sent.TS >= leader.Last()
@@ -189,12 +190,12 @@ func (t *turn) updateSOS(a *alerts) {
 func (t *turn) recordSOS(s *sosState, fix, cell *presence.Position) {
 	s.fix, s.nextAt, s.recalled, s.waiting = fix, t.now+sosEvery, t.fromHistory(), 0
 	s.lifted = t.lifted().lastEndForFriends()
-	o := &presence.Observation{Kind: presence.SOSAlert, User: t.id, Cell: t.forStore(cell)}
+	o := &model.Observation{Kind: model.SOSAlert, User: t.id, Cell: t.forStore(cell)}
 	if f := t.waitingBehind(fix); f != nil {
 		s.waiting, o.Waiting = f.TS, &presence.Position{At: f.At, TS: f.TS, Accuracy: f.Accuracy}
 	}
 	// The store keeps the later of two positions, and the clock of the previous device may have been ahead.
-	if fix.TS < s.newest && s.newest-fix.TS <= presence.Ahead {
+	if fix.TS < s.newest && s.newest-fix.TS <= model.Ahead {
 		fix = fix.Copy()
 		fix.TS = s.newest
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -53,7 +54,7 @@ func (t *turn) reviseArea(a *alerts) bool {
 }
 
 // whereabouts returns a copy that may be changed.
-func (t *turn) whereabouts() (where presence.Whereabouts) {
+func (t *turn) whereabouts() (where model.Whereabouts) {
 	if t.area != nil {
 		where = t.area.where
 		where.Places = slices.Clone(where.Places)
@@ -63,7 +64,7 @@ func (t *turn) whereabouts() (where presence.Whereabouts) {
 
 // presentArea returns the area that a tick would show now, or nil if nobody has `area`. Unlike a tick, it
 // follows an unconfirmed jump: a friend whose restriction ends may get only the area of the latest position.
-func (t *turn) presentArea(where *presence.Whereabouts) *presence.Position {
+func (t *turn) presentArea(where *model.Whereabouts) *presence.Position {
 	p := t.position
 	switch {
 	case !t.sharesArea():
@@ -72,7 +73,7 @@ func (t *turn) presentArea(where *presence.Whereabouts) *presence.Position {
 		return areaOf(p, presence.AreaGrid.Snap(p.At))
 	}
 	if t.unconfirmed() {
-		where = &presence.Whereabouts{Places: slices.Clone(where.Places)}
+		where = &model.Whereabouts{Places: slices.Clone(where.Places)}
 		where.Fix(t.at, presence.Unset(), t.now)
 	}
 	cell, changed := where.Next(t.now)
@@ -96,7 +97,7 @@ func (t *turn) areaOfSentFix(fix *presence.Position) *presence.Position {
 	if fix.Coarse() {
 		return areaOf(fix, presence.AreaGrid.Snap(fix.At))
 	}
-	a := area{where: presence.Whereabouts{Places: t.whereabouts().Places}}
+	a := area{where: model.Whereabouts{Places: t.whereabouts().Places}}
 	if l := t.lifted(); l != nil && t.area != nil && l.between(t.area.taken, t.now) {
 		a.forgetCell()
 	}

@@ -1,20 +1,23 @@
 package user
 
-import "github.com/kith-nearby/kith/presence"
+import (
+	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/presence"
+)
 
 // History may lack a user's last fixes, so an SOS takes no restricted position from it. A session that
 // ends in order knows which fix is the last. It names that fix in the record of the devices, and an
 // SOS shows it for as long as the session would have. A crash leaves no such note.
 
-func (s *State) heldFix() presence.HeldFix {
+func (s *State) heldFix() model.HeldFix {
 	if l := s.lifted(); l != nil {
 		return l.held
 	}
-	return presence.HeldFix{}
+	return model.HeldFix{}
 }
 
 // loadHeldFix takes the note of the previous session. stored may be nil.
-func (t *turn) loadHeldFix(stored *presence.Lead) {
+func (t *turn) loadHeldFix(stored *model.Lead) {
 	if stored != nil && t.now < stored.Held.Until {
 		t.openLifts().held = stored.Held
 	}
@@ -26,7 +29,7 @@ func (t *turn) noteHeld() {
 	if !restricted || t.position == nil || !t.positionIsLive() {
 		return
 	}
-	held := presence.HeldFix{Until: t.ownStaleAt(t.vouched())}
+	held := model.HeldFix{Until: t.ownStaleAt(t.vouched())}
 	if leader := t.set.Leader(); t.showsLatestFix() {
 		held.Device, held.TS = leader.ID, leader.Last()
 	}
@@ -55,6 +58,6 @@ func (t *turn) dropHeldFix() {
 		return
 	}
 	if t.position != nil && !t.readBack() {
-		l.held, t.leadChanged = presence.HeldFix{}, true
+		l.held, t.leadChanged = model.HeldFix{}, true
 	}
 }

@@ -2,12 +2,13 @@ package user
 
 import (
 	"github.com/kith-nearby/kith/internal/actor/sosnotice"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // onRevise does for the calls that a new connection has read what onNoticed does for a live one.
 func (t *turn) onRevise(m *sosnotice.Revise) {
-	calls := make([]presence.Alert, len(m.Calls))
+	calls := make([]model.Alert, len(m.Calls))
 	for i := range m.Calls {
 		calls[i] = *t.withNewerDot(&m.Calls[i])
 	}
@@ -16,8 +17,8 @@ func (t *turn) onRevise(m *sosnotice.Revise) {
 
 // withNewerDot moves a friend's SOS to the position that the view shows, if that is newer (U31).
 // An SOS passes through the database and positions do not, so an outage can let them overtake it.
-func (t *turn) withNewerDot(a *presence.Alert) *presence.Alert {
-	if a.Kind != presence.SOSAlert || !a.Located || a.Precision != presence.Exact {
+func (t *turn) withNewerDot(a *model.Alert) *model.Alert {
+	if a.Kind != model.SOSAlert || !a.Located || a.Precision != presence.Exact {
 		return a
 	}
 	f, dot := t.shownAs(a.User)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -12,8 +13,8 @@ import (
 //
 // reports are the user's last ones from history, oldest first. loaded may have an error.
 // sender is the device of a new SOS, or "". sent is as in AskPosition.
-func RecallPosition(cfg *Config, id presence.UserID, now time.Time, loaded *actors.FriendsLoaded, reports []*presence.Batch,
-	sender presence.DeviceID, sent *presence.Fix,
+func RecallPosition(cfg *Config, id presence.UserID, now time.Time, loaded *actors.FriendsLoaded, reports []*model.Batch,
+	sender model.DeviceID, sent *model.Fix,
 ) actors.OwnPosition {
 	s, out := New(cfg, id, 1), new(actors.Outbox)
 	step := func(at time.Time, m actors.Message) {

@@ -1,6 +1,9 @@
 package user
 
-import "github.com/kith-nearby/kith/presence"
+import (
+	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/presence"
+)
 
 // steadyBits are the bits of a friend who is in the view, where each tells the other every fix.
 const steadyBits = knows | follows | hasTold | toldFollows | near | ranged | spoke
@@ -19,5 +22,5 @@ func (t *turn) steady(f *friend) bool {
 	return f.bits&^blurred == want && f.rough == 0 && !t.cfg.noShortPath &&
 		t.modeTo(f) == presence.Exact && t.ready && t.precise() && !f.vague() &&
 		t.now < f.slot.heard+millis(t.cfg.StaleAfter) &&
-		t.to(f) <= float64(presence.ExitRadius(t.radius))
+		t.to(f) <= float64(model.ExitRadius(t.radius))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,7 +22,7 @@ func TestU1_TheShortPathEqualsTheGeneralRules(t *testing.T) {
 	first, count := worlds(t)
 	var steps, steady int
 	for seed := first; seed < first+(count+4)/5; seed++ {
-		s := farScene{newScene(seed), map[presence.ConnID]*client{}, map[presence.Mode]int{}, map[fadingPin]presence.Millis{}}
+		s := farScene{newScene(seed), map[model.ConnID]*client{}, map[presence.Mode]int{}, map[fadingPin]presence.Millis{}}
 		s.cfg.Far, s.cfg.LastKnown = seed%2 == 0, time.Duration(seed%4/2)*time.Hour
 		s.world.Faults.Drop /= 10 // each loss causes two resyncs, which lose more
 		if seed%3 == 0 {

@@ -4,6 +4,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -13,7 +14,7 @@ import (
 
 // meeting is what a user keeps who meets strangers.
 type meeting struct {
-	presence.Meeting
+	model.Meeting
 	in      geo.Cell        // whose actor was told that the user is there; 0 = none
 	said    presence.Millis // when
 	cell    geo.Point       // the privacy cell that it was told
@@ -34,8 +35,8 @@ type meeting struct {
 	asking  bool            // the store is being asked for from and apart
 	changed presence.Millis // when apart may have changed, if that is not read yet; 0 = it has not
 	apart   []presence.UserID
-	shown   *presence.Lookout       // to all connections
-	told    presence.StrangerStatus // the result of strangerStatus at that time
+	shown   *model.Lookout       // to all connections
+	told    model.StrangerStatus // the result of strangerStatus at that time
 }
 
 func (d *meeting) empty() bool { return d == nil }
@@ -103,7 +104,7 @@ func (t *turn) onSeeStrangers(m *actors.SeeStrangers) {
 	t.mingle()
 }
 
-func (t *turn) goMeeting(m presence.Meeting) {
+func (t *turn) goMeeting(m model.Meeting) {
 	d := t.meets()
 	if d == nil {
 		d = &meeting{cell: m.Lookout, last: t.standpoint(), lastAt: t.now, since: t.now, changed: t.now, appears: t.cfg.Strangers.Appears(t.id, t.now)}
@@ -157,7 +158,7 @@ func (t *turn) partFromStrangers() {
 		t.extra.meeting = nil
 		t.slim()
 	}
-	t.notifyAll(presence.Notice{Kind: presence.Looked, Lookout: &presence.Lookout{MinPeople: t.cfg.Strangers.MinPeople, Side: t.cfg.Strangers.Side()}})
+	t.notifyAll(model.Notice{Kind: model.Looked, Lookout: &model.Lookout{MinPeople: t.cfg.Strangers.MinPeople, Side: t.cfg.Strangers.Side()}})
 }
 
 func (t *turn) strangersDue() (next presence.Millis) {
@@ -197,7 +198,7 @@ func (t *turn) lookAround() {
 	d := t.meets()
 	d.looks = t.cfg.Strangers.Looks(t.id, t.now)
 	t.wakeBy(d.looks)
-	if t.strangerStatus() != presence.StrangersOK {
+	if t.strangerStatus() != model.StrangersOK {
 		t.showStatus()
 		return
 	}
@@ -209,7 +210,7 @@ func (t *turn) lookAround() {
 	case d.asking:
 	case d.placed && d.changed == 0 && from == d.from:
 		if d.limited = d.limited && d.cell != from; t.cfg.Strangers.Stored && d.looked != tick {
-			t.out.Call(presence.Looking{User: t.id, Tick: tick, Pool: d.pool})
+			t.out.Call(model.Looking{User: t.id, Tick: tick, Pool: d.pool})
 		}
 		t.askMirror()
 	default:
@@ -254,17 +255,17 @@ func (t *turn) onSurroundings(m *actors.Surroundings) {
 	if d == nil || !d.placed || m.From != d.from || m.Pool != d.pool {
 		return
 	}
-	if d.awaits = 0; t.strangerStatus() != presence.StrangersOK {
+	if d.awaits = 0; t.strangerStatus() != model.StrangersOK {
 		return
 	}
-	status := presence.StrangersOK
+	status := model.StrangersOK
 	switch _, near := t.cfg.Strangers.Apart(d.from, d.cell); {
 	case near:
 	case d.limited || t.sure():
 		t.showStatus() // the user has left these people behind
 		return
 	default: // the fix may be a stray one, so the list stays until a second report
-		status = presence.StrangersNoFix
+		status = model.StrangersNoFix
 	}
 	t.showList(&outlook{rules: t.cfg.Strangers, viewer: t.id, apart: d.apart, around: m}, status, m.Failure)
 }
@@ -273,17 +274,17 @@ func (t *turn) onSurroundings(m *actors.Surroundings) {
 // change that, it asks for one: an app that reports once would otherwise wait in vain.
 func (t *turn) showNobody() {
 	d := t.meets()
-	if t.strangerStatus() != presence.StrangersOK || d.limited || t.sure() {
+	if t.strangerStatus() != model.StrangersOK || d.limited || t.sure() {
 		t.showStatus()
 		return
 	}
-	t.showList(nil, presence.StrangersNoFix, "")
+	t.showList(nil, model.StrangersNoFix, "")
 }
 
 // showStatus tells a user without a list the reason. For a user who lingers, it depends on the store.
 func (t *turn) showStatus() {
 	d := t.meets()
-	if d.told = t.strangerStatus(); d.told == presence.StrangersNoFix && d.Linger && t.cfg.Strangers.Stored {
+	if d.told = t.strangerStatus(); d.told == model.StrangersNoFix && d.Linger && t.cfg.Strangers.Stored {
 		t.out.Call(actors.ReadLingering{User: t.id})
 	} else {
 		t.showList(nil, d.told, "")
@@ -292,13 +293,13 @@ func (t *turn) showStatus() {
 
 func (t *turn) onLingeringRead(m *actors.Result) {
 	switch d := t.meets(); {
-	case d == nil || !d.Linger || t.strangerStatus() != presence.StrangersNoFix:
+	case d == nil || !d.Linger || t.strangerStatus() != model.StrangersNoFix:
 	case m.Err != nil:
 		t.failList(actors.ListFailure{Cause: actors.CauseDatabase, Err: m.Err})
 	case m.Value.(bool):
-		t.showList(nil, presence.StrangersLingering, "")
+		t.showList(nil, model.StrangersLingering, "")
 	default:
-		t.showList(nil, presence.StrangersNoFix, "")
+		t.showList(nil, model.StrangersNoFix, "")
 	}
 }
 
@@ -311,25 +312,25 @@ func (t *turn) failList(f actors.ListFailure) {
 }
 
 // showList sends the first page of o, or an empty list for nil. After a failure, the user soon looks again.
-func (t *turn) showList(o *outlook, status presence.StrangerStatus, failure string) {
+func (t *turn) showList(o *outlook, status model.StrangerStatus, failure string) {
 	d, rules := t.meets(), t.cfg.Strangers
 	if d.awaits, d.told = 0, t.strangerStatus(); failure != "" {
-		if status = presence.StrangersUnavailable; d.looks != 0 {
+		if status = model.StrangersUnavailable; d.looks != 0 {
 			d.looks = min(d.looks, t.now+millis(t.cfg.Retry)<<5)
 			t.wakeBy(d.looks)
 		}
 	}
-	l := &presence.Lookout{
+	l := &model.Lookout{
 		On: true, MinPeople: rules.MinPeople, Next: d.looks, Until: d.Until, Status: status, Cause: failure, Side: rules.Side(), Own: d.Meeting,
 	}
-	if d.unsure = status == presence.StrangersNoFix && d.told == presence.StrangersOK; d.unsure {
+	if d.unsure = status == model.StrangersNoFix && d.told == model.StrangersOK; d.unsure {
 		l.Cause = causeUnconfirmed
 	}
 	if l.Next == 0 {
 		l.Next = rules.Looks(t.id, t.now)
 	}
-	if d.limited && l.Status == presence.StrangersOK {
-		l.Status = presence.StrangersLimit
+	if d.limited && l.Status == model.StrangersOK {
+		l.Status = model.StrangersLimit
 	}
 	if o != nil {
 		var more bool
@@ -338,7 +339,7 @@ func (t *turn) showList(o *outlook, status presence.StrangerStatus, failure stri
 		}
 	}
 	d.shown = l
-	t.notifyAll(presence.Notice{Kind: presence.Looked, Lookout: l})
+	t.notifyAll(model.Notice{Kind: model.Looked, Lookout: l})
 }
 
 // followWay notes where the user is, and whether that is news which another report has
@@ -379,9 +380,9 @@ func (t *turn) settleAmong() {
 		return
 	}
 	switch status := t.strangerStatus(); {
-	case status != d.told || status == presence.StrangersNoFix && t.byArea() && !t.expired():
+	case status != d.told || status == model.StrangersNoFix && t.byArea() && !t.expired():
 		t.mingle()
-	case status == presence.StrangersOK && !d.placed && !d.asking && d.retried != t.cfg.Strangers.ThisTick(t.now) && t.sure():
+	case status == model.StrangersOK && !d.placed && !d.asking && d.retried != t.cfg.Strangers.ThisTick(t.now) && t.sure():
 		d.retried = t.cfg.Strangers.ThisTick(t.now)
 		t.lookAround()
 	case d.unsure && !d.asking && t.sure(): // the list comes with the next tick

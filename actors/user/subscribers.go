@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -29,7 +30,7 @@ func (all *subscribers) empty() bool { return all == nil }
 
 type subscriber struct {
 	id        presence.UserID
-	version   presence.Version
+	version   model.Version
 	until     presence.Millis
 	cancelled bool // kept so that a delayed Subscribe cannot undo it
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/domain/revision"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -230,20 +231,20 @@ func (t *turn) dismiss(sync *syncing, online homes, partial bool) {
 		_, found := online.of(id)
 		switch row := rowOf(sync.loaded, id); {
 		case row == nil && t.newer(sync.loaded.AsOf, f):
-			t.drop(f, presence.Left) // nobody said why: it may be a block
-			t.dropLastPin(id, presence.Left)
+			t.drop(f, model.Left) // nobody said why: it may be a block
+			t.dropLastPin(id, model.Left)
 		case !partial && !found && !contains(sync.arrived, f.id()):
-			t.drop(f, presence.Left)
+			t.drop(f, model.Left)
 		}
 	}
 }
 
 // rowOf returns the friendship with id among those that were read, or nil.
-func rowOf(m *actors.FriendsLoaded, id presence.UserID) *presence.Friendship {
+func rowOf(m *actors.FriendsLoaded, id presence.UserID) *model.Friendship {
 	if m == nil {
 		return nil
 	}
-	i, ok := slices.BinarySearchFunc(m.Friends, id, func(row presence.Friendship, id presence.UserID) int {
+	i, ok := slices.BinarySearchFunc(m.Friends, id, func(row model.Friendship, id presence.UserID) int {
 		return cmp.Compare(row.Friend, id)
 	})
 	if !ok {
@@ -344,7 +345,7 @@ func (t *turn) onHello(m *actors.Hello) {
 		t.onTold(m.Told)
 		return
 	}
-	t.welcome(presence.Friendship{Friend: id, Mine: m.Share, Rev: m.Rev}, true, m.Told, t.read)
+	t.welcome(model.Friendship{Friend: id, Mine: m.Share, Rev: m.Rev}, true, m.Told, t.read)
 }
 
 // meet handles somebody who says something and is not in the table: a friend of whom
@@ -432,7 +433,7 @@ func (t *turn) onFriendLoaded(m *actors.FriendLoaded) {
 
 // welcome adds a friend whose friendship the store has confirmed, to us or to them. The row
 // was read no earlier than the Rev since.
-func (t *turn) welcome(row presence.Friendship, friends bool, told *actors.Told, since uint32) {
+func (t *turn) welcome(row model.Friendship, friends bool, told *actors.Told, since uint32) {
 	if !friends {
 		t.out.Count(actors.ToldUnknown, 1)
 		return
@@ -476,7 +477,7 @@ func (t *turn) welcome(row presence.Friendship, friends bool, told *actors.Told,
 
 // introduce says where we are to a friend who may be online. If it is, it
 // answers, and is added then.
-func (t *turn) introduce(row presence.Friendship) {
+func (t *turn) introduce(row model.Friendship) {
 	if !t.ready {
 		return // the sync under way, or the one after it, will
 	}

@@ -3,6 +3,7 @@ package user
 import (
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -170,7 +171,7 @@ func shrunk[T any](s []T) []T {
 }
 
 // anyAt reports whether any friend and that friend's node match.
-func (s *State) anyAt(match func(presence.UserID, presence.Node) bool) bool {
+func (s *State) anyAt(match func(presence.UserID, mesh.Node) bool) bool {
 	return slices.ContainsFunc(s.active, func(f friend) bool { return match(f.id(), f.node) }) ||
 		slices.ContainsFunc(s.dormant.all(), func(d dormant) bool { return match(d.id(), d.node) })
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -68,10 +69,10 @@ func (t *turn) hear(f *friend, m *actors.Told) {
 		f.tidySlot()
 		t.movePin(m)
 	case actors.NoPosition:
-		t.forget(f, presence.Left)
+		t.forget(f, model.Left)
 		f.put(hides, false)
 	case actors.SignedOff:
-		t.drop(f, presence.Left)
+		t.drop(f, model.Left)
 		t.part(m)
 		return
 	}
@@ -120,7 +121,7 @@ func samePosition(was, now *presence.Position) bool {
 }
 
 // forget drops what f told.
-func (t *turn) forget(f *friend, reason presence.Reason) {
+func (t *turn) forget(f *friend, reason model.Reason) {
 	if f.has(near) {
 		t.leave(f, reason)
 	}
@@ -131,7 +132,7 @@ func (t *turn) forget(f *friend, reason presence.Reason) {
 }
 
 // drop removes f.
-func (t *turn) drop(f *friend, reason presence.Reason) {
+func (t *turn) drop(f *friend, reason model.Reason) {
 	t.dropPin(f.id(), reason)
 	t.forget(f, reason)
 	id := f.id()
@@ -166,7 +167,7 @@ func (p *partingState) recentPartings() []parting {
 // way, and must not bring it back.
 type parting struct {
 	id      presence.UserID
-	version presence.Version
+	version model.Version
 	until   presence.Millis
 }
 

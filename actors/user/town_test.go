@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,26 +22,26 @@ type town struct {
 	world  *actorstest.World
 	cfg    user.Config
 	names  []presence.PublicID
-	shares map[[2]presence.UserID]presence.Share
+	shares map[[2]presence.UserID]model.Share
 	seqs   map[presence.UserID]uint64
 	revs   uint64
-	conns  presence.ConnID
+	conns  model.ConnID
 	events map[presence.PublicID][]string // what each user's clients were told
-	owners map[presence.ConnID]presence.PublicID
-	phones map[presence.PublicID]presence.ConnID // where reports come from
+	owners map[model.ConnID]presence.PublicID
+	phones map[presence.PublicID]model.ConnID // where reports come from
 }
 
 func newTown(t *testing.T, radius float32, names ...presence.PublicID) *town {
 	w := actorstest.NewWorld(1, time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC))
 	tw := &town{
-		t: t, world: w, cfg: user.Default(), names: names, shares: map[[2]presence.UserID]presence.Share{},
-		seqs: map[presence.UserID]uint64{}, revs: 1, events: map[presence.PublicID][]string{}, owners: map[presence.ConnID]presence.PublicID{},
-		phones: map[presence.PublicID]presence.ConnID{},
+		t: t, world: w, cfg: user.Default(), names: names, shares: map[[2]presence.UserID]model.Share{},
+		seqs: map[presence.UserID]uint64{}, revs: 1, events: map[presence.PublicID][]string{}, owners: map[model.ConnID]presence.PublicID{},
+		phones: map[presence.PublicID]model.ConnID{},
 	}
 	tw.cfg.Radius, tw.cfg.MaxSpeed = radius, 0
 	w.Loader = tw
 	w.Factory = func(to actors.Address, now time.Time) actors.Core {
-		return user.New(&tw.cfg, presence.UserID(to.ID), presence.Session(now.UnixMicro()))
+		return user.New(&tw.cfg, presence.UserID(to.ID), model.Session(now.UnixMicro()))
 	}
 	w.Watch = tw.watch
 	return tw
@@ -58,8 +59,8 @@ func (tw *town) id(name presence.PublicID) presence.UserID {
 
 func (tw *town) at(name presence.PublicID) actors.Address { return actors.User(tw.id(name)) }
 
-func (tw *town) row(id, friend presence.UserID) presence.Friendship {
-	return presence.Friendship{
+func (tw *town) row(id, friend presence.UserID) model.Friendship {
+	return model.Friendship{
 		Friend: friend, Public: tw.names[friend-1], Rev: tw.revs,
 		Mine: tw.shares[[2]presence.UserID{id, friend}], Theirs: tw.shares[[2]presence.UserID{friend, id}],
 	}
@@ -100,7 +101,7 @@ func (tw *town) watch(_ actors.Address, e *actors.Effect) {
 }
 
 // connect attaches a device and returns its connection.
-func (tw *town) connect(name presence.PublicID, device presence.DeviceID) presence.ConnID {
+func (tw *town) connect(name presence.PublicID, device model.DeviceID) model.ConnID {
 	tw.conns++
 	tw.owners[tw.conns] = name
 	if device == "phone" {
@@ -110,15 +111,15 @@ func (tw *town) connect(name presence.PublicID, device presence.DeviceID) presen
 	return tw.conns
 }
 
-func (tw *town) disconnect(name presence.PublicID, conn presence.ConnID) {
+func (tw *town) disconnect(name presence.PublicID, conn model.ConnID) {
 	tw.world.Send(tw.at(name), &actors.Detach{Conn: conn})
 }
 
 // fix reports a position now; change may make it another fix.
-func (tw *town) fix(name presence.PublicID, at geo.Point, change ...func(*presence.Fix)) {
+func (tw *town) fix(name presence.PublicID, at geo.Point, change ...func(*model.Fix)) {
 	id := tw.id(name)
 	tw.seqs[id]++
-	fix := presence.Fix{
+	fix := model.Fix{
 		At: at, Seq: tw.seqs[id], TS: presence.Millis(tw.world.Now.UnixMilli()), Accuracy: presence.Unset(),
 		Altitude: presence.Unset(), Speed: presence.Unset(), Heading: presence.Unset(), Battery: presence.Unset(),
 	}
@@ -128,9 +129,9 @@ func (tw *town) fix(name presence.PublicID, at geo.Point, change ...func(*presen
 	tw.batch(name, fix)
 }
 
-func (tw *town) batch(name presence.PublicID, fixes ...presence.Fix) {
+func (tw *town) batch(name presence.PublicID, fixes ...model.Fix) {
 	received := presence.Micros(tw.world.Now.UnixMicro())
-	tw.world.Start(tw.at(name), user.NewReport(&presence.Batch{User: tw.id(name), Device: "phone", Conn: tw.phones[name], Fixes: fixes, Received: received}))
+	tw.world.Start(tw.at(name), user.NewReport(&model.Batch{User: tw.id(name), Device: "phone", Conn: tw.phones[name], Fixes: fixes, Received: received}))
 	tw.wait(500 * time.Millisecond)
 }
 
@@ -146,7 +147,7 @@ func (tw *town) share(name, friend presence.PublicID, mode presence.Mode, until 
 		other = tw.id(friend)
 	}
 	key := [2]presence.UserID{id, other}
-	tw.shares[key] = presence.NewShare(mode, until, nil, tw.shares[key])
+	tw.shares[key] = model.NewShare(mode, until, nil, tw.shares[key])
 	tw.world.Send(tw.at(name), &actors.ShareChanged{Friend: other, Share: tw.shares[key], Rev: tw.revs})
 	tw.wait(500 * time.Millisecond)
 }
@@ -182,6 +183,6 @@ func point(t *testing.T, lat, lng float64) geo.Point {
 	return p
 }
 
-func accuracy(metres float32) func(*presence.Fix) {
-	return func(f *presence.Fix) { f.Accuracy = metres }
+func accuracy(metres float32) func(*model.Fix) {
+	return func(f *model.Fix) { f.Accuracy = metres }
 }

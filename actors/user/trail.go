@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors/user/internal/position"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 const (
@@ -15,12 +15,12 @@ const (
 // trailState is the reports that alerts have not seen yet. Those that begin a session wait for
 // the user's places and devices to be read.
 type trailState struct {
-	trail *[]*presence.Batch // a pointer keeps extra in its size class
+	trail *[]*model.Batch // a pointer keeps extra in its size class
 }
 
 func (s *trailState) empty() bool { return s.trail == nil }
 
-func (s *trailState) takeTrail() (reports []*presence.Batch) {
+func (s *trailState) takeTrail() (reports []*model.Batch) {
 	if s.trail != nil {
 		reports, s.trail = *s.trail, nil
 	}
@@ -28,7 +28,7 @@ func (s *trailState) takeTrail() (reports []*presence.Batch) {
 }
 
 // noteTrail keeps a report for alerts. One without fixes is a still.
-func (t *turn) noteTrail(b *presence.Batch) {
+func (t *turn) noteTrail(b *model.Batch) {
 	x := t.more()
 	earlier := x.takeTrail()
 	x.trail = new(append(earlier[max(0, len(earlier)-maxUnread+1):], b))
@@ -39,7 +39,7 @@ func (t *turn) noteTrail(b *presence.Batch) {
 }
 
 // carriedTrail returns the newest of the waiting reports, for the next home.
-func (s *State) carriedTrail() (reports []presence.Batch) {
+func (s *State) carriedTrail() (reports []model.Batch) {
 	if s.extra == nil || s.extra.trail == nil {
 		return nil
 	}
@@ -58,11 +58,11 @@ func (s *State) carriedTrail() (reports []presence.Batch) {
 }
 
 // notePosition keeps the present position for places that have not seen its report.
-func (t *turn) notePosition(power presence.Power) {
+func (t *turn) notePosition(power model.Power) {
 	if d := t.set.Leader(); d != nil && !t.jumping() && t.precise() && !t.marked(restored|late) && t.fresh() {
-		t.noteTrail(&presence.Batch{Device: d.ID, Fixes: []presence.Fix{position.FixOf(t.position)}, Power: power})
+		t.noteTrail(&model.Batch{Device: d.ID, Fixes: []model.Fix{position.FixOf(t.position)}, Power: power})
 		if t.still {
-			t.noteTrail(&presence.Batch{Device: d.ID, Rests: t.heard})
+			t.noteTrail(&model.Batch{Device: d.ID, Rests: t.heard})
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -33,14 +34,14 @@ const newsLag = 5000
 type pair struct {
 	friends bool
 	rev     uint64
-	share   [2]presence.Share
+	share   [2]model.Share
 }
 
 // person is what the twin knows of one user.
 type person struct {
 	id     presence.UserID
 	public presence.PublicID
-	all    presence.Share
+	all    model.Share
 	allRev uint64
 	turned presence.Millis // when they last changed how they share with anybody
 
@@ -50,7 +51,7 @@ type person struct {
 
 	running bool            // an actor exists
 	ghost   presence.Millis // when an actor last reported that vanished without a word
-	conns   map[presence.DeviceID]*client
+	conns   map[model.DeviceID]*client
 	radius  float32
 	located bool
 	at      geo.Point
@@ -59,10 +60,10 @@ type person struct {
 	heard   presence.Millis
 	back    presence.Millis // when they last reported after they had been stale
 	quit    presence.Millis
-	last    map[presence.DeviceID]presence.Millis
+	last    map[model.DeviceID]presence.Millis
 	seq     uint64
-	reports map[presence.DeviceID]presence.Millis // when each came last
-	pause   presence.Millis                       // the longest between two of a device
+	reports map[model.DeviceID]presence.Millis // when each came last
+	pause   presence.Millis                    // the longest between two of a device
 
 	held       geo.Point
 	heldUntil  presence.Millis
@@ -95,7 +96,7 @@ func (t *twin) mode(a, b *person, now presence.Millis) presence.Mode {
 	if !pair.friends {
 		return presence.None
 	}
-	return presence.Tighter(a.all.At(now), pair.share[side].At(now))
+	return model.Tighter(a.all.At(now), pair.share[side].At(now))
 }
 
 // waits reports whether the position may be from before the end of a timed share (U26).
@@ -104,7 +105,7 @@ func (p *person) waits(now presence.Millis) bool {
 }
 
 // replaceShare changes one of the shares of p.
-func (p *person) replaceShare(share *presence.Share, next presence.Share, now presence.Millis) {
+func (p *person) replaceShare(share *model.Share, next model.Share, now presence.Millis) {
 	eases := func(from, to presence.Mode) bool { return to < from || from == presence.Area && to != from }
 	if eases(share.At(now), next.At(now)) {
 		p.eased = append(p.eased, now)
@@ -135,7 +136,7 @@ func (p *person) started(cfg *user.Config) {
 	}
 	*p = person{
 		id: p.id, public: p.public, all: p.all, allRev: p.allRev, turned: p.turned, ends: p.ends, eased: p.eased, seq: p.seq, ghost: p.ghost,
-		running: true, radius: cfg.Radius, conns: map[presence.DeviceID]*client{}, last: map[presence.DeviceID]presence.Millis{}, reports: map[presence.DeviceID]presence.Millis{},
+		running: true, radius: cfg.Radius, conns: map[model.DeviceID]*client{}, last: map[model.DeviceID]presence.Millis{}, reports: map[model.DeviceID]presence.Millis{},
 	}
 }
 
@@ -229,10 +230,10 @@ const (
 
 func (t *twin) verdict(viewer, friend *person, now presence.Millis) verdict {
 	stale := presence.Millis(t.cfg.StaleAfter.Milliseconds())
-	lasts := max(stale, presence.Lasts(friend.pause)) // at most
+	lasts := max(stale, model.Lasts(friend.pause)) // at most
 	silent, mode := now-friend.heard, t.mode(friend, viewer, now)
 	pair, _ := t.pair(viewer.id, friend.id)
-	ghost := (!friend.running || !friend.located) && friend.ghost != 0 && now-friend.ghost < max(stale, presence.LongestLasts)+areaLag
+	ghost := (!friend.running || !friend.located) && friend.ghost != 0 && now-friend.ghost < max(stale, model.LongestLasts)+areaLag
 	switch {
 	case !pair.friends,
 		t.cfg.Mutual && t.mode(viewer, friend, now) == presence.None,
@@ -257,7 +258,7 @@ func (t *twin) verdict(viewer, friend *person, now presence.Millis) verdict {
 	switch d := geo.Distance(viewer.at, at); {
 	case d <= float64(viewer.radius) && silent < stale:
 		return must
-	case d > float64(presence.ExitRadius(viewer.radius)):
+	case d > float64(model.ExitRadius(viewer.radius)):
 		return mustNot
 	}
 	return either
@@ -277,11 +278,11 @@ func (t *twin) hidden(friend, viewer *person, now presence.Millis) presence.Mill
 
 // client is one connection, with the view that it has built from what was pushed.
 type client struct {
-	conn    presence.ConnID
+	conn    model.ConnID
 	owner   *person
 	radius  float32
 	welcome bool
-	view    map[presence.PublicID]presence.Near
+	view    map[presence.PublicID]model.Near
 	faults  []string
 }
 
@@ -290,12 +291,12 @@ func (c *client) fault(format string, args ...any) {
 }
 
 // push takes in a change as a client does, and notes whatever is not right (U2).
-func (c *client) push(change *presence.Change) {
+func (c *client) push(change *model.Change) {
 	if !c.welcome {
 		c.fault("pushed before the welcome")
 	}
 	if change.Full {
-		c.view = map[presence.PublicID]presence.Near{}
+		c.view = map[presence.PublicID]model.Near{}
 	}
 	for _, n := range change.Near {
 		name := n.Position.User
@@ -318,18 +319,18 @@ func (c *client) push(change *presence.Change) {
 
 func TestTwin_AdoptsAHeldFixOnlyBesideAnAreaOrAfterARestriction(t *testing.T) {
 	const start, changed, jumped = 100_000, 110_000, 120_000
-	none, area := presence.Share{Mode: presence.None}, presence.Share{Mode: presence.Area}
+	none, area := model.Share{Mode: presence.None}, model.Share{Mode: presence.Area}
 	for name, c := range map[string]struct {
-		earlier, later presence.Share // set long before the first fix, and between the fixes
+		earlier, later model.Share // set long before the first fix, and between the fixes
 		adopts         bool
 	}{
 		"exact again":         {},
 		"a hide":              {later: none},
-		"a hide that ran out": {later: presence.Share{Mode: presence.None, Until: jumped - 1}, adopts: true},
-		"a running hide":      {later: presence.Share{Mode: presence.None, Until: jumped + 1}},
+		"a hide that ran out": {later: model.Share{Mode: presence.None, Until: jumped - 1}, adopts: true},
+		"a running hide":      {later: model.Share{Mode: presence.None, Until: jumped + 1}},
 		"a lifted hide":       {earlier: none, adopts: true},
 		"an area":             {later: area, adopts: true},
-		"an area of long ago": {earlier: presence.Share{Mode: presence.Area, Until: start / 2}},
+		"an area of long ago": {earlier: model.Share{Mode: presence.Area, Until: start / 2}},
 	} {
 		p, home := &person{turned: changed, fixed: start}, geo.Point{Lat: 1e7}
 		model := &twin{cfg: user.Default(), people: []*person{p}, friends: map[[2]presence.UserID]*pair{}}

@@ -2,6 +2,8 @@ package user
 
 import (
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,8 +19,8 @@ func (s *State) mayShow(f *friend) bool { return f.slot.shown != nil || s.pinOf(
 
 // withdraw removes the position of f. To clients, f has gone offline.
 func (t *turn) withdraw(f *friend) {
-	t.dropPin(f.id(), presence.Left)
-	t.forget(f, presence.Left)
+	t.dropPin(f.id(), model.Left)
+	t.forget(f, model.Left)
 }
 
 // answerDeadline returns when a friend's position is withdrawn unless the friend answers, or 0.
@@ -87,7 +89,7 @@ func (t *turn) onNodesUnreachable(m *actors.NodesUnreachable) {
 }
 
 // doubtWaiting marks the messages from these nodes that wait for the store: later ones may be lost.
-func (t *turn) doubtWaiting(nodes presence.Nodes) {
+func (t *turn) doubtWaiting(nodes mesh.Nodes) {
 	if t.extra == nil {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,65 +21,65 @@ const (
 )
 
 // endless allows for the difference between the clocks, which is part of a stored wait.
-func endless(f *presence.Fence) bool { return f.Pending != 0 && f.Wait > forever/2 }
+func endless(f *model.Fence) bool { return f.Pending != 0 && f.Wait > forever/2 }
 
 // longer is the wait that lets a device send one more rare report.
 func longer(wait presence.Millis) presence.Millis { return wait * 5 / 3 }
 
 // within reports whether a fix that is out metres beyond an edge is inside. It tolerates an overhang,
 // since fixes indoors are often about as vague as a place is wide.
-func within(out float64, fix *presence.Fix) bool {
+func within(out float64, fix *model.Fix) bool {
 	return out <= 0 && out+position.AccuracyOf(fix) <= overhang
 }
 
 // verdict returns the side of a place that a fix is on, or UnknownSide if its circle of accuracy
 // leaves that undecided. The app's own regions and the user's other places can decide such a fix.
-func (t *placeTurn) verdict(f *presence.Fence, fix *presence.Fix, region presence.Region) presence.Side {
+func (t *placeTurn) verdict(f *model.Fence, fix *model.Fix, region model.Region) model.Side {
 	out, reach, margin := beyond(f, fix.At), position.AccuracyOf(fix), 0.0
-	if f.Side == presence.Inside {
+	if f.Side == model.Inside {
 		reach, margin = 2*reach, exitMargin
 	}
-	if fix.Accuracy > position.UsableAccuracy || f.Side == presence.Outside && t.named != "" && t.named != f.ID {
-		region = presence.NoRegion
+	if fix.Accuracy > position.UsableAccuracy || f.Side == model.Outside && t.named != "" && t.named != f.ID {
+		region = model.NoRegion
 	}
 	switch {
-	case out > max(reach, margin), out > 0 && (position.ByHand(fix) || region == presence.LeftRegion || t.nextDoor(f, fix)):
-		return presence.Outside
-	case within(out-margin, fix), region == presence.InRegion && f.Side == presence.Inside, t.enters(f, region):
-		return presence.Inside
+	case out > max(reach, margin), out > 0 && (position.ByHand(fix) || region == model.LeftRegion || t.nextDoor(f, fix)):
+		return model.Outside
+	case within(out-margin, fix), region == model.InRegion && f.Side == model.Inside, t.enters(f, region):
+		return model.Inside
 	}
-	return presence.UnknownSide
+	return model.UnknownSide
 }
 
 // enters reports whether the app has entered the region of a place that the user is not in yet.
-func (t *placeTurn) enters(f *presence.Fence, region presence.Region) bool {
-	return region == presence.InRegion && f.ID == t.named && f.Side == presence.Outside
+func (t *placeTurn) enters(f *model.Fence, region model.Region) bool {
+	return region == model.InRegion && f.ID == t.named && f.Side == model.Outside
 }
 
 // nextDoor reports whether a fix is in a place beside f. One that surrounds f does not count, nor
 // one that the user is in together with f.
-func (t *placeTurn) nextDoor(f *presence.Fence, fix *presence.Fix) bool {
-	return slices.ContainsFunc(t.Fences, func(other presence.Fence) bool {
-		return (f.Side == presence.Outside || other.Side == presence.Outside) && within(beyond(&other, fix.At), fix) && beyond(&other, f.At) > 0
+func (t *placeTurn) nextDoor(f *model.Fence, fix *model.Fix) bool {
+	return slices.ContainsFunc(t.Fences, func(other model.Fence) bool {
+		return (f.Side == model.Outside || other.Side == model.Outside) && within(beyond(&other, fix.At), fix) && beyond(&other, f.At) > 0
 	})
 }
 
 // decides reports whether a fix says more than that the user is still outside. A rough fix that
 // does not is skipped, so that it cannot take the place of the last good one.
-func (t *placeTurn) decides(fix *presence.Fix) bool {
-	return slices.ContainsFunc(t.Fences, func(f presence.Fence) bool {
-		if t.resumes(&f, fix, presence.NoRegion) {
+func (t *placeTurn) decides(fix *model.Fix) bool {
+	return slices.ContainsFunc(t.Fences, func(f model.Fence) bool {
+		if t.resumes(&f, fix, model.NoRegion) {
 			return true
 		}
-		side := t.verdict(&f, fix, presence.NoRegion)
-		return side == presence.Inside || side == presence.Outside && (f.Side != presence.Outside || f.Pending != 0)
+		side := t.verdict(&f, fix, model.NoRegion)
+		return side == model.Inside || side == model.Outside && (f.Side != model.Outside || f.Pending != 0)
 	})
 }
 
 // waitAfter returns the wait for a crossing, given a fix on the other side.
-func (t *placeTurn) waitAfter(f *presence.Fence, fix *presence.Fix, region presence.Region) presence.Millis {
+func (t *placeTurn) waitAfter(f *model.Fence, fix *model.Fix, region model.Region) presence.Millis {
 	wait, interval := t.usualWait(f), fix.TS-t.Stop.Last
-	leaves, lone := f.Side == presence.Inside, f.Pending == 0
+	leaves, lone := f.Side == model.Inside, f.Pending == 0
 	switch {
 	case wait == 0, position.ByHand(fix):
 		return 0
@@ -97,19 +98,19 @@ func (t *placeTurn) waitAfter(f *presence.Fence, fix *presence.Fix, region prese
 }
 
 // mayStray reports whether a lone fix outside a place looks like a wrong cell or Wi-Fi position.
-func mayStray(f *presence.Fence, fix *presence.Fix, region presence.Region) bool {
-	return fix.Accuracy > position.UsableAccuracy || region != presence.LeftRegion && !(fix.Speed >= position.WalkingSpeed) && beyond(f, fix.At) <= position.BeyondStray
+func mayStray(f *model.Fence, fix *model.Fix, region model.Region) bool {
+	return fix.Accuracy > position.UsableAccuracy || region != model.LeftRegion && !(fix.Speed >= position.WalkingSpeed) && beyond(f, fix.At) <= position.BeyondStray
 }
 
 // straysFromPlace reports whether a fix is the first outside a place of the user's, and doubted there.
-func (t *placeTurn) straysFromPlace(fix *presence.Fix, region presence.Region) bool {
-	return region != presence.InRegion && slices.ContainsFunc(t.Fences, func(f presence.Fence) bool {
-		return f.Side == presence.Inside && beyond(&f, t.Stop.At) <= 0 && beyond(&f, fix.At) > 0 && mayStray(&f, fix, region)
+func (t *placeTurn) straysFromPlace(fix *model.Fix, region model.Region) bool {
+	return region != model.InRegion && slices.ContainsFunc(t.Fences, func(f model.Fence) bool {
+		return f.Side == model.Inside && beyond(&f, t.Stop.At) <= 0 && beyond(&f, fix.At) > 0 && mayStray(&f, fix, region)
 	})
 }
 
 // travels reports whether the way from the previous fix is too long for a walk.
-func (t *placeTurn) travels(fix *presence.Fix) bool {
+func (t *placeTurn) travels(fix *model.Fix) bool {
 	return t.afterGoodFix() && geo.Distance(t.Stop.At, fix.At) > position.TravelSpeed*position.Seconds(fix.TS-t.Stop.Last)
 }
 
@@ -120,7 +121,7 @@ func (t *placeTurn) afterGoodFix() bool {
 
 // outOfReach reports whether the way from the previous fix is too long for the speed that a fix
 // states. The device may have been faster in between, and more so in a long interval.
-func (t *placeTurn) outOfReach(fix *presence.Fix) bool {
+func (t *placeTurn) outOfReach(fix *model.Fix) bool {
 	if t.cfg.MaxSpeed == 0 || !t.afterGoodFix() {
 		return false
 	}

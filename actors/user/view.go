@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -32,48 +33,48 @@ func (t *turn) look(f *friend, refresh bool) {
 }
 
 // inView is the rule of the view (U1), and why not.
-func (t *turn) inView(f *friend) (bool, presence.Reason) {
+func (t *turn) inView(f *friend) (bool, model.Reason) {
 	slot := &f.slot
 	if slot.shown == nil || !t.precise() || f.vague() {
-		return false, presence.Away
+		return false, model.Away
 	}
 	if t.cfg.Mutual && t.modeTo(f) == presence.None {
-		return false, presence.Hidden
+		return false, model.Hidden
 	}
 	// The first comparison settles it for most friends, and spares a read of slot.shown,
 	// which is rarely in a processor's cache.
 	if t.now >= slot.heard+millis(t.cfg.StaleAfter) && t.now >= t.staleAt(slot) {
 		if f.has(fades) {
-			return false, presence.Left
+			return false, model.Left
 		}
-		return false, presence.Silent
+		return false, model.Silent
 	}
 	if !f.has(knows) { // after the check above, so that a withheld event still expires
-		return false, presence.Away
+		return false, model.Away
 	}
 	limit := t.radius
 	if f.has(near) || f.has(follows) && t.wasNear(f) {
-		limit = presence.ExitRadius(t.radius)
+		limit = model.ExitRadius(t.radius)
 	} else if !f.has(follows) || t.lateAndStale() {
-		return false, presence.Away // either position may be outdated
+		return false, model.Away // either position may be outdated
 	}
-	return t.to(f) <= float64(limit), presence.Away
+	return t.to(f) <= float64(limit), model.Away
 }
 
 // staleAt is when a friend in the view has not reported for too long.
 func (t *turn) staleAt(s *slot) presence.Millis {
-	return presence.StaleAt(s.heard, millis(t.cfg.StaleAfter), s.shown.Lasts)
+	return model.StaleAt(s.heard, millis(t.cfg.StaleAfter), s.shown.Lasts)
 }
 
 // leave takes f out of the view.
-func (t *turn) leave(f *friend, reason presence.Reason) {
+func (t *turn) leave(f *friend, reason model.Reason) {
 	seen := !f.has(unseen)
 	f.put(near|unseen, false)
 	t.publish(f, reason)
 	t.out.Count(actors.GoneFor(reason), 1)
 	if seen && t.watched() {
 		c := t.changes()
-		c.Gone = append(c.Gone, presence.Gone{User: f.slot.shown.User, Reason: reason})
+		c.Gone = append(c.Gone, model.Gone{User: f.slot.shown.User, Reason: reason})
 	}
 	if f.has(hides) { // it was kept for the view alone
 		f.put(knows|fades, false)
@@ -96,8 +97,8 @@ func (t *turn) show(f *friend) {
 
 // cancelGone withdraws the departure of a friend who returns within the same turn, and reports
 // whether there was one. Clients apply Gone after Near, so they would lose the friend.
-func cancelGone(c *presence.Change, user presence.PublicID) bool {
-	i := slices.IndexFunc(c.Gone, func(g presence.Gone) bool { return g.User == user })
+func cancelGone(c *model.Change, user presence.PublicID) bool {
+	i := slices.IndexFunc(c.Gone, func(g model.Gone) bool { return g.User == user })
 	if i >= 0 {
 		c.Gone = slices.Delete(c.Gone, i, i+1)
 	}
@@ -105,7 +106,7 @@ func cancelGone(c *presence.Change, user presence.PublicID) bool {
 }
 
 // item is f as clients see it.
-func (t *turn) item(f *friend) presence.Near {
+func (t *turn) item(f *friend) model.Near {
 	shown := f.slot.shown
 	distance := t.to(f)
 	bearing := t.bearing
@@ -114,7 +115,7 @@ func (t *turn) item(f *friend) presence.Near {
 	} else if bearing < 0 {
 		bearing = geo.Bearing(t.at, f.at)
 	}
-	return presence.Near{
+	return model.Near{
 		Position: shown,
 		Distance: float32(distance),
 		Bearing:  float32(bearing),
@@ -128,7 +129,7 @@ func (t *turn) watched() bool {
 }
 
 // changes is the change that this turn pushes.
-func (t *turn) changes() *presence.Change {
+func (t *turn) changes() *model.Change {
 	t.changed = true
 	return t.out.Change()
 }
@@ -148,8 +149,8 @@ func (t *turn) flush() {
 }
 
 // pushFull pushes the whole view to conn, or to every connection (0).
-func (t *turn) pushFull(conn presence.ConnID) {
-	full := &presence.Change{Full: true, Near: t.nearby()}
+func (t *turn) pushFull(conn model.ConnID) {
+	full := &model.Change{Full: true, Near: t.nearby()}
 	for i := range t.devices() {
 		if c := t.devices()[i].Conn; c != 0 && (conn == 0 || c == conn) {
 			t.out.Push(c, full)
@@ -186,8 +187,8 @@ func (t *turn) allSeen() {
 }
 
 // nearby lists the view.
-func (t *turn) nearby() []presence.Near {
-	var list []presence.Near
+func (t *turn) nearby() []model.Near {
+	var list []model.Near
 	for i := range t.active {
 		if f := &t.active[i]; f.has(near) {
 			list = append(list, t.item(f))

@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -19,17 +20,17 @@ const childID, parentID presence.UserID = 1, 2
 // schoolWorld has a parent who is online, and a child who was last seen at school with a good battery.
 type schoolWorld struct {
 	*actorstest.World
-	told map[presence.AlertKind][]presence.UserID // the friends in range of each alert
+	told map[model.AlertKind][]presence.UserID // the friends in range of each alert
 }
 
 func newSchoolWorld(seed uint64, cached bool) *schoolWorld {
-	w := &schoolWorld{World: actorstest.NewWorld(seed, time.UnixMilli(int64(placesStart))), told: map[presence.AlertKind][]presence.UserID{}}
+	w := &schoolWorld{World: actorstest.NewWorld(seed, time.UnixMilli(int64(placesStart))), told: map[model.AlertKind][]presence.UserID{}}
 	cfg := user.Default()
 	cfg.Cached = cached
 	w.Loader = w
 	w.Factory = func(to actors.Address, _ time.Time) actors.Core { return user.New(&cfg, presence.UserID(to.ID), 1) }
 	w.Watch = func(_ actors.Address, e *actors.Effect) {
-		if o, ok := e.Value.(*presence.Observation); ok && !o.Stays {
+		if o, ok := e.Value.(*model.Observation); ok && !o.Stays {
 			w.told[o.Kind] = o.InRange
 		}
 	}
@@ -39,15 +40,15 @@ func newSchoolWorld(seed uint64, cached bool) *schoolWorld {
 }
 
 func (w *schoolWorld) LoadFriend(_, friend presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{Friendship: presence.Friendship{Friend: friend, Rev: 1}, Friends: true}
+	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend, Rev: 1}, Friends: true}
 }
 
 func (w *schoolWorld) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
-	loaded := &actors.FriendsLoaded{Self: "parent", AsOf: 2, Lead: &presence.Lead{}, Friends: []presence.Friendship{{Friend: childID, Public: "child", Rev: 1}}}
+	loaded := &actors.FriendsLoaded{Self: "parent", AsOf: 2, Lead: &model.Lead{}, Friends: []model.Friendship{{Friend: childID, Public: "child", Rev: 1}}}
 	if id == childID {
-		school := presence.Fence{ID: "school", At: placeCentre, Radius: 150, Rev: 2, Side: presence.Inside, TS: placesStart}
-		loaded.Self, loaded.Friends = "child", []presence.Friendship{{Friend: parentID, Public: "parent", Rev: 1}}
-		loaded.Watchlist = &presence.Watchlist{Rev: 2, Fences: []presence.Fence{school}, Battery: true, BatteryFine: true}
+		school := model.Fence{ID: "school", At: placeCentre, Radius: 150, Rev: 2, Side: model.Inside, TS: placesStart}
+		loaded.Self, loaded.Friends = "child", []model.Friendship{{Friend: parentID, Public: "parent", Rev: 1}}
+		loaded.Watchlist = &model.Watchlist{Rev: 2, Fences: []model.Fence{school}, Battery: true, BatteryFine: true}
 	}
 	return loaded
 }
@@ -55,12 +56,12 @@ func (w *schoolWorld) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
 // report sends a position set by hand, which needs no dwell time, and a low battery.
 func (w *schoolWorld) report(id presence.UserID, north float64) {
 	now := presence.Millis(w.Now.UnixMilli())
-	fix := presence.Fix{At: geo.Offset(placeCentre, north, 0), Seq: 1, TS: now, Sent: now, Accuracy: presence.Unset(), Speed: presence.Unset(), Battery: 0.05, Mock: true}
-	w.Start(actors.User(id), user.NewReport(&presence.Batch{Device: "phone", Fixes: []presence.Fix{fix}, Received: presence.Micros(w.Now.UnixMicro())}))
+	fix := model.Fix{At: geo.Offset(placeCentre, north, 0), Seq: 1, TS: now, Sent: now, Accuracy: presence.Unset(), Speed: presence.Unset(), Battery: 0.05, Mock: true}
+	w.Start(actors.User(id), user.NewReport(&model.Batch{Device: "phone", Fixes: []model.Fix{fix}, Received: presence.Micros(w.Now.UnixMicro())}))
 }
 
 func TestAlerts_ASlowLoginTellsTheFriendsInRange(t *testing.T) {
-	want := map[presence.AlertKind][]presence.UserID{presence.PlaceAlert: {parentID}, presence.BatteryAlert: {parentID}}
+	want := map[model.AlertKind][]presence.UserID{model.PlaceAlert: {parentID}, model.BatteryAlert: {parentID}}
 	for seed := range uint64(20) {
 		for _, cached := range []bool{false, true} {
 			w := newSchoolWorld(seed, cached)
@@ -77,6 +78,6 @@ func TestAlerts_ASilentFriendDelaysThemOnlyBriefly(t *testing.T) {
 	w.Freeze(actors.User(parentID))
 	w.report(childID, 400)
 	w.RunFor(4 * time.Second)
-	assert.Contains(t, w.told, presence.PlaceAlert)
-	assert.Contains(t, w.told, presence.BatteryAlert)
+	assert.Contains(t, w.told, model.PlaceAlert)
+	assert.Contains(t, w.told, model.BatteryAlert)
 }

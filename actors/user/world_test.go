@@ -14,6 +14,7 @@ import (
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/revtest"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -59,7 +60,7 @@ func TestU1_ViewsEqualTheTwinsInRandomWorlds(t *testing.T) {
 	t.Logf("%d worlds: entered %d, owed %d, avoided %d, held %d, late told %d",
 		count, sum[actors.Entered], sum[actors.Owed], sum[actors.Avoided], sum[actors.FixHeld], sum[actors.ToldLate])
 	if count >= 100 {
-		for _, c := range []actors.Counter{actors.Entered, actors.Owed, actors.Avoided, actors.FixHeld, actors.FixLate, actors.FixCoarse, actors.ToldLate, actors.GoneFor(presence.Away), actors.GoneFor(presence.Silent), actors.GoneFor(presence.Left), actors.GoneFor(presence.Hidden), actors.GoneFor(presence.Unfriended)} {
+		for _, c := range []actors.Counter{actors.Entered, actors.Owed, actors.Avoided, actors.FixHeld, actors.FixLate, actors.FixCoarse, actors.ToldLate, actors.GoneFor(model.Away), actors.GoneFor(model.Silent), actors.GoneFor(model.Left), actors.GoneFor(model.Hidden), actors.GoneFor(model.Unfriended)} {
 			require.NotZero(t, sum[c], "counter %d: the worlds are too tame to prove anything", c)
 		}
 	}
@@ -71,9 +72,9 @@ type scene struct {
 	world   *actorstest.World
 	rng     *rand.Rand
 	age     *revtest.Age
-	clients map[presence.ConnID]*client
+	clients map[model.ConnID]*client
 	cores   map[presence.UserID]*user.State
-	conns   presence.ConnID
+	conns   model.ConnID
 	centre  geo.Point
 	quiet   bool // no change of settings is under way
 	failure string
@@ -92,7 +93,7 @@ func newScene(seed uint64) *scene {
 	start := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	w := actorstest.NewWorld(seed, start)
 	s := &scene{
-		world: w, rng: w.Rand, clients: map[presence.ConnID]*client{}, cores: map[presence.UserID]*user.State{}, quiet: true,
+		world: w, rng: w.Rand, clients: map[model.ConnID]*client{}, cores: map[presence.UserID]*user.State{}, quiet: true,
 		fading: map[[2]presence.UserID]presence.Millis{}, published: newPublished(),
 	}
 	s.cfg = user.Default()
@@ -126,7 +127,7 @@ func newScene(seed uint64) *scene {
 	}
 	w.Loader = loader{s}
 	w.Factory = func(to actors.Address, now time.Time) actors.Core {
-		core := user.New(&s.cfg, presence.UserID(to.ID), presence.Session(now.UnixMicro())+presence.Session(s.rng.IntN(900)))
+		core := user.New(&s.cfg, presence.UserID(to.ID), model.Session(now.UnixMicro())+model.Session(s.rng.IntN(900)))
 		s.cores[presence.UserID(to.ID)] = core
 		s.published.begins(presence.UserID(to.ID))
 		return core
@@ -257,7 +258,7 @@ func (s *scene) compare() {
 				v = either // the viewer's entry has lapsed, so that who comes does not find them until they report
 			}
 			stale := presence.Millis(s.cfg.StaleAfter.Milliseconds())
-			for _, lifetime := range []presence.Millis{stale, max(stale, presence.Lasts(friend.pause))} {
+			for _, lifetime := range []presence.Millis{stale, max(stale, model.Lasts(friend.pause))} {
 				if age := s.now() - friend.heard - lifetime; s.regions != nil && age >= 0 && age <= 5000 {
 					v = either // times cross links as ages, so a delay makes a report look younger
 				}
@@ -384,8 +385,8 @@ func (l loader) LoadFriend(id, friend presence.UserID) *actors.FriendLoaded {
 	return m
 }
 
-func (l loader) row(id, friend presence.UserID) (presence.Friendship, bool) {
-	f := presence.Friendship{Friend: friend, Public: l.s.people[friend-1].public}
+func (l loader) row(id, friend presence.UserID) (model.Friendship, bool) {
+	f := model.Friendship{Friend: friend, Public: l.s.people[friend-1].public}
 	if id == friend {
 		return f, false
 	}

@@ -12,8 +12,9 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/courier"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const (
@@ -231,17 +232,17 @@ func (k *kith) idle(n int) int {
 }
 
 // Receive implements cluster.Receiver.
-func (k *kith) Receive(from presence.Node, batch []byte) { k.courier.Receive(from, batch) }
+func (k *kith) Receive(from mesh.Node, batch []byte) { k.courier.Receive(from, batch) }
 
 // ReceiveInline leaves an idle actor to the link, as a node does.
-func (k *kith) ReceiveInline(from presence.Node, batch []byte) cluster.Turn {
+func (k *kith) ReceiveInline(from mesh.Node, batch []byte) cluster.Turn {
 	turn := k.NewTurn()
 	k.courier.ReceiveWith(from, batch, turn.Deliver)
 	return turn
 }
 
 // Resync implements cluster.Receiver.
-func (k *kith) Resync(with presence.Node) { k.courier.Resync(with) }
+func (k *kith) Resync(with mesh.Node) { k.courier.Resync(with) }
 
 // connect uses the encrypted links of a real cluster, without gossip.
 func (k *kith) connect(e endpoint) func(int) int {
@@ -249,8 +250,8 @@ func (k *kith) connect(e endpoint) func(int) int {
 	cfg.Stage, cfg.Secret, cfg.Node, cfg.Link = "bench", []byte(e.secret), "n"+e.own, "127.0.0.1:"+e.own
 	links := must(cluster.OpenStreams(cfg, k))
 	k.courier.Use(links)
-	member := func(port string, node presence.Node) cluster.Member {
-		life := registry.Life{Instance: presence.Instance{Name: fmt.Sprint("n", port), Epoch: 1}}
+	member := func(port string, node mesh.Node) cluster.Member {
+		life := registry.Life{Instance: model.Instance{Name: fmt.Sprint("n", port), Epoch: 1}}
 		return cluster.Member{Life: life, Node: node, State: registry.Alive, Link: "127.0.0.1:" + port}
 	}
 	links.Follow(&cluster.View{Self: member(e.own, 0), Others: []cluster.Member{member(e.other, 1)}})

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/presence"
@@ -134,12 +135,12 @@ func (n *node) block() time.Duration {
 
 // arrive records a batch as alerts.Recorder does. Users take turns, and so alternately arrive and leave.
 func (n *node) arrive(far bool) int {
-	var all [16]*presence.Observation
+	var all [16]*model.Observation
 	for i := range all {
 		turn := int(n.turns.Add(1) - 1)
 		id := presence.UserID(10 * (1 + turn*7919%n.active))
-		all[i] = &presence.Observation{
-			Kind: presence.PlaceAlert, User: id, Place: "home", Rev: 1, On: turn/n.active%2 == 0, TS: now(), Shares: 100_000_000, Everywhere: far,
+		all[i] = &model.Observation{
+			Kind: model.PlaceAlert, User: id, Place: "home", Rev: 1, On: turn/n.active%2 == 0, TS: now(), Shares: 100_000_000, Everywhere: far,
 		}
 		all[i].InRange, _ = n.inRange(id)
 		slices.Sort(all[i].InRange)
@@ -156,10 +157,10 @@ func (n *node) readLastKnown() int {
 }
 
 func (n *node) writeLastKnown() int {
-	var all [64]*presence.LastKnown
+	var all [64]*model.LastKnown
 	for i := range all {
-		s := presence.Sighting{Position: &presence.Position{TS: now()}, Heard: now(), Rev: 100_000_000}
-		all[i] = &presence.LastKnown{User: n.user(), Taken: now(), Sightings: []presence.Sighting{s}}
+		s := model.Sighting{Position: &presence.Position{TS: now()}, Heard: now(), Rev: 100_000_000}
+		all[i] = &model.LastKnown{User: n.user(), Taken: now(), Sightings: []model.Sighting{s}}
 	}
 	check(n.db.SaveLastKnown(n.ctx, all[:]))
 	return len(all)

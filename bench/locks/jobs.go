@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Batches and pauses of a real node. Keep them equal to their sources.
@@ -34,9 +34,9 @@ const leaderPause = 100 * time.Millisecond
 func newNode(w *workload, db *postgres.DB) *node {
 	const limit = 1 << 20
 	n := &node{w: w, db: db, fence: fence.New(time.Hour, w.clock)}
-	n.alerts = backlog.New(backlog.Config[*presence.Observation]{
+	n.alerts = backlog.New(backlog.Config[*model.Observation]{
 		Limit: limit, Batch: w.alertBatch,
-		Write: func(ctx context.Context, all []*presence.Observation) error {
+		Write: func(ctx context.Context, all []*model.Observation) error {
 			err := db.Observe(ctx, all, n.rules())
 			for _, o := range all {
 				w.finish(ctx, w.arrivals, o.User, err)
@@ -46,9 +46,9 @@ func newNode(w *workload, db *postgres.DB) *node {
 		},
 		Stored: func(ctx context.Context) { _ = n.readLog(ctx, nil) },
 	})
-	n.positions = backlog.New(backlog.Config[*presence.KeptPosition]{
-		Limit: limit, Batch: positionBatch, Pause: w.stretch(positionPause), Key: func(p *presence.KeptPosition) any { return p.User },
-		Write: func(ctx context.Context, all []*presence.KeptPosition) error {
+	n.positions = backlog.New(backlog.Config[*model.KeptPosition]{
+		Limit: limit, Batch: positionBatch, Pause: w.stretch(positionPause), Key: func(p *model.KeptPosition) any { return p.User },
+		Write: func(ctx context.Context, all []*model.KeptPosition) error {
 			err := db.SaveRoomPositions(ctx, all)
 			for _, p := range all {
 				w.finish(ctx, w.positions, p.User, err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/credential"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/work/backlog"
@@ -23,8 +24,8 @@ type node struct {
 	db    *postgres.DB
 	fence *fence.Fence
 
-	alerts    *backlog.Writer[*presence.Observation]
-	positions *backlog.Writer[*presence.KeptPosition]
+	alerts    *backlog.Writer[*model.Observation]
+	positions *backlog.Writer[*model.KeptPosition]
 	sightings *backlog.Writer[store.Sighting]
 }
 
@@ -62,8 +63,8 @@ func pair(op store.Op) call {
 		}
 		out, err := n.db.Do(ctx, op, u, u+1, n.w.now())
 		if out.Became {
-			n.alerts.Add(&presence.Observation{Kind: presence.SOSAlert, User: u, Friend: u + 1})
-			n.alerts.Add(&presence.Observation{Kind: presence.SOSAlert, User: u + 1, Friend: u})
+			n.alerts.Add(&model.Observation{Kind: model.SOSAlert, User: u, Friend: u + 1})
+			n.alerts.Add(&model.Observation{Kind: model.SOSAlert, User: u + 1, Friend: u})
 		}
 		return n.readLog(ctx, err)
 	}
@@ -76,7 +77,7 @@ func (n *node) changeShare(ctx context.Context, u presence.UserID, change func()
 		err = change()
 	}
 	if err == nil {
-		n.alerts.Add(&presence.Observation{Kind: presence.SOSAlert, User: u})
+		n.alerts.Add(&model.Observation{Kind: model.SOSAlert, User: u})
 	}
 	return n.readLog(ctx, err)
 }
@@ -108,16 +109,16 @@ func shareWithAll(mode presence.Mode) call {
 }
 
 func (n *node) putPlace(ctx context.Context, u presence.UserID) error {
-	_, _, err := n.db.PutGeofence(ctx, u, presence.Geofence{ID: "work", Name: "Work", Radius: 100}, &presence.Fence{}, n.w.now())
+	_, _, err := n.db.PutGeofence(ctx, u, model.Geofence{ID: "work", Name: "Work", Radius: 100}, &model.Fence{}, n.w.now())
 	return n.readLog(ctx, err)
 }
 
 func (n *node) chooseAlerts(ctx context.Context, u presence.UserID) error {
-	return n.readLog(ctx, n.db.Choose(ctx, u, presence.AlertChoice{Friend: public(u + 1), Near: true, Places: true}))
+	return n.readLog(ctx, n.db.Choose(ctx, u, model.AlertChoice{Friend: public(u + 1), Near: true, Places: true}))
 }
 
 func (n *node) renameBusyUser(ctx context.Context, u presence.UserID) error {
-	_, err := n.db.SetCard(ctx, presence.UserID(n.w.busy.Load()), presence.CardChange{Name: new(string(public(u)))})
+	_, err := n.db.SetCard(ctx, presence.UserID(n.w.busy.Load()), model.CardChange{Name: new(string(public(u)))})
 	if errors.Is(err, store.ErrNotFound) { // the other call was an erasure
 		return nil
 	}
@@ -128,18 +129,18 @@ func (n *node) fix() *presence.Position { return &presence.Position{TS: n.w.now(
 
 func sos(on bool) call {
 	return func(n *node, ctx context.Context, u presence.UserID) error {
-		_, err := n.db.SetSOS(keyed(ctx, n.fence, n.w.clock()), &presence.Observation{Kind: presence.SOSAlert, User: u, On: on, Fix: n.fix()}, n.rules())
+		_, err := n.db.SetSOS(keyed(ctx, n.fence, n.w.clock()), &model.Observation{Kind: model.SOSAlert, User: u, On: on, Fix: n.fix()}, n.rules())
 		return n.readLog(ctx, err)
 	}
 }
 
 func (n *node) moveSOS(u presence.UserID) {
-	n.alerts.Add(&presence.Observation{Kind: presence.SOSAlert, User: u, Fix: n.fix()})
+	n.alerts.Add(&model.Observation{Kind: model.SOSAlert, User: u, Fix: n.fix()})
 }
 
 func (n *node) arrive(u presence.UserID) {
-	n.alerts.Add(&presence.Observation{
-		Kind: presence.PlaceAlert, User: u, Place: "home", Rev: 1, On: true, TS: n.w.now(), InRange: []presence.UserID{u + 1, u + 2, u + 3, u + 4},
+	n.alerts.Add(&model.Observation{
+		Kind: model.PlaceAlert, User: u, Place: "home", Rev: 1, On: true, TS: n.w.now(), InRange: []presence.UserID{u + 1, u + 2, u + 3, u + 4},
 	})
 }
 
@@ -161,16 +162,16 @@ func (n *node) visit(ctx context.Context, u presence.UserID) error {
 }
 
 func (n *node) endVisit(ctx context.Context, u presence.UserID) error {
-	return n.db.Absent(ctx, presence.RoomKey(u), map[presence.UserID]uint64{u: 1})
+	return n.db.Absent(ctx, model.RoomKey(u), map[presence.UserID]uint64{u: 1})
 }
 
 func (n *node) serveRoom(ctx context.Context, u presence.UserID) error {
-	_, _, err := n.db.ServeRoom(ctx, presence.RoomKey(u), n.w.now())
+	_, _, err := n.db.ServeRoom(ctx, model.RoomKey(u), n.w.now())
 	return err
 }
 
 func (n *node) move(u presence.UserID) {
-	n.positions.Add(&presence.KeptPosition{Room: presence.RoomKey(u), User: u, Rev: 1, Taken: n.w.now(), Exact: n.fix()})
+	n.positions.Add(&model.KeptPosition{Room: model.RoomKey(u), User: u, Rev: 1, Taken: n.w.now(), Exact: n.fix()})
 }
 
 func (n *node) logOut(u presence.UserID) { n.sightings.Add(store.Sighting{User: u, At: n.w.now()}) }

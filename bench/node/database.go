@@ -15,6 +15,7 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib" // registers the driver
 
 	"github.com/kith-nearby/kith/bench/internal/population"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
@@ -72,7 +73,7 @@ func (r *run) fill(db *sql.DB, numbers string, finally ...string) {
 			alertsRev := 0
 			if at := r.people.At(user, 0); user < r.users && !moves(user) {
 				alertsRev = 1
-				homes = append(homes, fmt.Sprintf("(%d, 'home', 'Home', %d, %d, 150, 1, 1, %d, 1, 1)", user+1, at.Lat, at.Lng, presence.Inside))
+				homes = append(homes, fmt.Sprintf("(%d, 'home', 'Home', %d, %d, 150, 1, 1, %d, 1, 1)", user+1, at.Lat, at.Lng, model.Inside))
 			}
 			users = append(users, fmt.Sprintf("('%s', 1, %d)", name(user), alertsRev))
 			for _, friend := range r.allFriends(user) {

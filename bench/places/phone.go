@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/rest"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -24,7 +25,7 @@ func (s *sensor) leg(t presence.Millis) *leg {
 	return &s.way[0]
 }
 
-func (s *sensor) fix(t presence.Millis) presence.Fix {
+func (s *sensor) fix(t presence.Millis) model.Fix {
 	g, unset := s.leg(t), presence.Unset()
 	accuracy, memory, speed := s.between(5, 15), minute, float32(max(0, g.speed+0.3*s.random.NormFloat64()))
 	if g.speed == 0 {
@@ -43,12 +44,12 @@ func (s *sensor) fix(t presence.Millis) presence.Fix {
 	default:
 		at = spot{at.north + sigma*s.error.north, at.east + sigma*s.error.east}
 	}
-	return presence.Fix{At: at.point(), Seq: uint64(t), TS: t, Sent: t, Accuracy: float32(accuracy), Speed: speed, Altitude: unset, Heading: unset, Battery: unset}
+	return model.Fix{At: at.point(), Seq: uint64(t), TS: t, Sent: t, Accuracy: float32(accuracy), Speed: speed, Altitude: unset, Heading: unset, Battery: unset}
 }
 
 // report is what a device has to say. Without fixes it is a still.
 type report struct {
-	presence.Batch
+	model.Batch
 	at     presence.Millis // when it reaches the server
 	socket bool
 	hangUp bool // the socket has closed
@@ -73,12 +74,12 @@ var apps = []app{
 }
 
 // reports returns what a device would send with a perfect network.
-func (a app) reports(s *sensor, device presence.DeviceID) (all []report) {
-	var last presence.Fix
+func (a app) reports(s *sensor, device model.DeviceID) (all []report) {
+	var last model.Fix
 	var parked *leg
 	var resting sdkRest
-	send := func(t presence.Millis, rests presence.Millis, fixes ...presence.Fix) {
-		all = append(all, report{Batch: presence.Batch{Device: device, Fixes: fixes, Rests: rests, Every: a.states}, at: t, socket: a.socket})
+	send := func(t presence.Millis, rests presence.Millis, fixes ...model.Fix) {
+		all = append(all, report{Batch: model.Batch{Device: device, Fixes: fixes, Rests: rests, Every: a.states}, at: t, socket: a.socket})
 	}
 	end := s.way[len(s.way)-1].ends
 	ping := start + presence.Millis(s.between(0, float64(a.ping)))
@@ -117,7 +118,7 @@ type sdkRest struct {
 }
 
 // measure reports whether the SDK sends anything at t, and whether that is the fix or a still.
-func (r *sdkRest) measure(fix *presence.Fix, t presence.Millis) (isFix, sends bool) {
+func (r *sdkRest) measure(fix *model.Fix, t presence.Millis) (isFix, sends bool) {
 	lat, lng := fix.At.Degrees()
 	measured := rest.Fix{Lat: lat, Lng: lng, Accuracy: float64(fix.Accuracy), Speed: float64(fix.Speed), Battery: float64(fix.Battery)}
 	if !r.filter.Skip(measured, int64(t), true) {
@@ -146,7 +147,7 @@ func (l *life) withGaps(made []report) (sent []report) {
 			sent, i = append(sent, made[i]), i+1
 			continue
 		}
-		backlog := report{Batch: presence.Batch{Device: made[i].Device}, at: ends, socket: true}
+		backlog := report{Batch: model.Batch{Device: made[i].Device}, at: ends, socket: true}
 		if made[i].socket {
 			sent = append(sent, report{Batch: backlog.Batch, at: made[i].at, hangUp: true})
 		}

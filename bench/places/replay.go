@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -32,7 +33,7 @@ func (a reporting) reports(fixes []fix) (all []report) {
 	var lastSent int
 	stills := func(until int) {
 		for t := lastSent + 30; a.socket && lastSent != 0 && t < min(until, lastSent+3600); t += min(t-lastSent, 180) {
-			all = append(all, report{Batch: presence.Batch{Device: phone}, at: millis(t), socket: true})
+			all = append(all, report{Batch: model.Batch{Device: phone}, at: millis(t), socket: true})
 		}
 	}
 	for i, f := range fixes {
@@ -43,7 +44,7 @@ func (a reporting) reports(fixes []fix) (all []report) {
 		stills(sent)
 		last, lastSent = f, sent
 		ts, unset := millis(f.t), presence.Unset()
-		all = append(all, report{at: millis(sent), socket: a.socket, Batch: presence.Batch{Device: phone, Fixes: []presence.Fix{{
+		all = append(all, report{at: millis(sent), socket: a.socket, Batch: model.Batch{Device: phone, Fixes: []model.Fix{{
 			At: f.at, Seq: uint64(ts), TS: ts, Sent: ts, Accuracy: float32(f.acc), Speed: float32(f.speed), Heading: unset, Altitude: unset, Battery: unset,
 		}}}})
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -23,7 +24,7 @@ type event struct {
 // rule turns reports into events. The baselines get only the phone's reports.
 type rule struct {
 	name   string
-	events func(fences []presence.Fence, reports []report) []event
+	events func(fences []model.Fence, reports []report) []event
 }
 
 var rules = []rule{
@@ -39,7 +40,7 @@ type timer struct {
 	worst         float32 // accuracy of the fixes that it uses
 }
 
-func (t timer) events(fences []presence.Fence, reports []report) (all []event) {
+func (t timer) events(fences []model.Fence, reports []report) (all []event) {
 	for i, f := range fences {
 		var inside, begun bool
 		var since, due presence.Millis
@@ -74,9 +75,9 @@ func (t timer) events(fences []presence.Fence, reports []report) (all []event) {
 // account is what a store keeps of the one user of a world.
 type account struct {
 	*actorstest.World
-	fences  []presence.Fence
-	lead    presence.Lead
-	history map[presence.DeviceID][]presence.Fix
+	fences  []model.Fence
+	lead    model.Lead
+	history map[model.DeviceID][]model.Fix
 	events  []event
 }
 
@@ -85,7 +86,7 @@ func (a *account) LoadFriend(_, _ presence.UserID) *actors.FriendLoaded {
 }
 
 func (a *account) LoadFriends(presence.UserID) *actors.FriendsLoaded {
-	lead := &presence.Lead{Devices: slices.Clone(a.lead.Devices), Horizon: a.lead.Horizon}
+	lead := &model.Lead{Devices: slices.Clone(a.lead.Devices), Horizon: a.lead.Horizon}
 	for i := range lead.Devices {
 		d := &lead.Devices[i]
 		for _, fix := range slices.Backward(a.history[d.ID]) {
@@ -100,28 +101,28 @@ func (a *account) LoadFriends(presence.UserID) *actors.FriendsLoaded {
 			}
 		}
 	}
-	return &actors.FriendsLoaded{Self: "clara", Lead: lead, Watchlist: &presence.Watchlist{Rev: 1, Fences: a.fences}}
+	return &actors.FriendsLoaded{Self: "clara", Lead: lead, Watchlist: &model.Watchlist{Rev: 1, Fences: a.fences}}
 }
 
 func (a *account) watch(from actors.Address, e *actors.Effect) {
 	switch v := e.Value.(type) {
-	case *presence.Lead:
+	case *model.Lead:
 		a.lead = *v
-	case *presence.Observation:
-		i := slices.IndexFunc(a.fences, func(f presence.Fence) bool { return f.ID == v.Place })
+	case *model.Observation:
+		i := slices.IndexFunc(a.fences, func(f model.Fence) bool { return f.ID == v.Place })
 		f := &a.fences[i]
-		if !v.Stays && v.TS == f.TS && v.On == (f.Side == presence.Inside) { // a repeat
+		if !v.Stays && v.TS == f.TS && v.On == (f.Side == model.Inside) { // a repeat
 			return
 		}
-		if f.TS, f.Pending, f.Due, f.SavedDue, f.Side = v.TS, v.Pending, v.Due, v.Due, presence.Outside; v.On {
-			f.Side = presence.Inside
+		if f.TS, f.Pending, f.Due, f.SavedDue, f.Side = v.TS, v.Pending, v.Due, v.Due, model.Outside; v.On {
+			f.Side = model.Inside
 		}
 		if !v.Stays {
 			a.events = append(a.events, event{i, v.On, v.Quiet, v.TS, presence.Millis(a.Now.UnixMilli())})
 		} else if v.Due != 0 {
 			a.After(time.UnixMilli(int64(v.Due+second)).Sub(a.Now), func() {
 				if f.Due == v.Due { // as the job that confirms crossings does
-					a.watch(from, &actors.Effect{Value: &presence.Observation{Place: f.ID, On: !v.On, TS: v.Pending}})
+					a.watch(from, &actors.Effect{Value: &model.Observation{Place: f.ID, On: !v.On, TS: v.Pending}})
 				}
 			})
 		}
@@ -129,18 +130,18 @@ func (a *account) watch(from actors.Address, e *actors.Effect) {
 }
 
 // kith runs the user's actor with default settings. Its sessions end and begin as they do on a node.
-func kith(fences []presence.Fence, reports []report) []event {
+func kith(fences []model.Fence, reports []report) []event {
 	cfg, to := user.Default(), actors.User(1)
-	a := &account{World: actorstest.NewWorld(1, time.UnixMilli(int64(reports[0].at))), fences: fences, history: map[presence.DeviceID][]presence.Fix{}}
+	a := &account{World: actorstest.NewWorld(1, time.UnixMilli(int64(reports[0].at))), fences: fences, history: map[model.DeviceID][]model.Fix{}}
 	a.Loader, a.Watch = a, a.watch
 	a.Factory = func(_ actors.Address, now time.Time) actors.Core {
-		return user.New(&cfg, 1, presence.Session(now.UnixMicro()))
+		return user.New(&cfg, 1, model.Session(now.UnixMicro()))
 	}
-	conns := map[presence.DeviceID]presence.ConnID{}
+	conns := map[model.DeviceID]model.ConnID{}
 	for i, r := range reports {
 		a.RunFor(time.UnixMilli(int64(r.at)).Sub(a.Now))
 		if r.socket && conns[r.Device] == 0 {
-			conns[r.Device] = presence.ConnID(i + 1)
+			conns[r.Device] = model.ConnID(i + 1)
 			a.Start(to, &actors.Attach{Conn: conns[r.Device], Device: r.Device})
 		}
 		switch r.Conn, r.Received = conns[r.Device], presence.Micros(r.at)*1000; {
@@ -160,9 +161,9 @@ func kith(fences []presence.Fence, reports []report) []event {
 	return a.events
 }
 
-func fencesAt(centres []geo.Point) (all []presence.Fence) {
+func fencesAt(centres []geo.Point) (all []model.Fence) {
 	for i, at := range centres {
-		all = append(all, presence.Fence{ID: presence.PlaceID(fmt.Sprint(i)), At: at, Radius: radius, Rev: uint64(i + 1)})
+		all = append(all, model.Fence{ID: model.PlaceID(fmt.Sprint(i)), At: at, Radius: radius, Rev: uint64(i + 1)})
 	}
 	return all
 }

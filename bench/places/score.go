@@ -6,11 +6,12 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 const (
-	phone, tablet presence.DeviceID = "phone", "tablet"
+	phone, tablet model.DeviceID = "phone", "tablet"
 
 	daysOfAPerson = 14
 	// approach is how long before a stay its arrival may be dated: the walk from the edge to the door.

@@ -14,6 +14,7 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -51,7 +52,7 @@ type Accounts struct {
 
 	requests lately   // friend requests of the last minute
 	replayed lately   // the same, of the change log
-	quitting sync.Map // presence.UserID → the presence.ConnID that is leaving a room now
+	quitting sync.Map // presence.UserID → the model.ConnID that is leaving a room now
 	turns    turns
 	leaving  leaving
 }
@@ -210,7 +211,7 @@ func sharedWithAll(u *store.User) *store.Change {
 	return &store.Change{Share: &store.ShareChange{User: u.ID, Share: u.All, Rev: u.AllRev}}
 }
 
-func sharedWith(user presence.UserID, f *presence.Friendship) *store.Change {
+func sharedWith(user presence.UserID, f *model.Friendship) *store.Change {
 	return &store.Change{Share: &store.ShareChange{User: user, Friend: store.UserRef{ID: f.Friend, Public: f.Public}, Share: f.Mine, Rev: f.Rev}}
 }
 
@@ -218,11 +219,11 @@ func sharedWith(user presence.UserID, f *presence.Friendship) *store.Change {
 const maxRequests = 100
 
 // Requests returns the friend requests that this user has not answered.
-func (a *Accounts) Requests(ctx context.Context, user presence.UserID) ([]presence.Notice, error) {
+func (a *Accounts) Requests(ctx context.Context, user presence.UserID) ([]model.Notice, error) {
 	all, err := a.Store.Requests(ctx, user, maxRequests)
-	notices := make([]presence.Notice, len(all))
+	notices := make([]model.Notice, len(all))
 	for i, asker := range all {
-		notices[i] = presence.Notice{Kind: presence.Requested, User: asker.User, Stranger: asker.Stranger, Via: asker.Via}
+		notices[i] = model.Notice{Kind: model.Requested, User: asker.User, Stranger: asker.Stranger, Via: asker.Via}
 		if asker.Stranger {
 			notices[i].Greeting = &asker.Greeting
 		}

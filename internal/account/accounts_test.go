@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/sqlitetest"
@@ -49,7 +50,7 @@ func newRig(t *testing.T, users ...presence.PublicID) *accountsRig {
 	r.Accounts = &Accounts{Store: r.store, Names: NewNames(r.store), Tell: r.tell, TellRooms: func(actors.Message) {}, Now: func() time.Time { return time.UnixMilli(1_700_000_000_000) }}
 	r.Inspect = func(context.Context, presence.UserID, bool) (s user.Snapshot, here bool, err error) { return }
 	for _, user := range users {
-		created, err := r.PutUser(t.Context(), user, presence.CardChange{})
+		created, err := r.PutUser(t.Context(), user, model.CardChange{})
 		require.NoError(t, err)
 		require.True(t, created)
 		u, err := db.User(t.Context(), user)
@@ -61,7 +62,7 @@ func newRig(t *testing.T, users ...presence.PublicID) *accountsRig {
 
 func (r *accountsRig) tell(to actors.Address, m actors.Message) {
 	line := string(r.names[presence.UserID(to.ID)]) + ": "
-	if n, ok := m.(*actors.Noticed); ok && n.Notice.Kind == presence.Changed {
+	if n, ok := m.(*actors.Noticed); ok && n.Notice.Kind == model.Changed {
 		r.mineOf(r.names[presence.UserID(to.ID)]).apply(n.Notice.Me)
 		return
 	}
@@ -102,7 +103,7 @@ func TestAccounts_RequestAcceptRemove(t *testing.T) {
 	require.Empty(t, r.tellings())
 	waiting, err := r.Requests(t.Context(), r.ids["bob"])
 	require.NoError(t, err)
-	require.Equal(t, []presence.Notice{{Kind: presence.Requested, User: "alice"}}, waiting)
+	require.Equal(t, []model.Notice{{Kind: model.Requested, User: "alice"}}, waiting)
 
 	require.NoError(t, r.friend("bob", ports.OpAccept, "alice"))
 	require.ElementsMatch(t, []string{"alice: friends=true with bob", "bob: friends=true with alice", "alice: notice 1 of bob"}, r.tellings())
@@ -148,10 +149,10 @@ func TestAccounts_Share(t *testing.T) {
 	require.Equal(t, []string{`alice: share area with "bob"`, `alice: share none with ""`}, r.tellings())
 	list, err := r.Friends(t.Context(), "alice")
 	require.NoError(t, err)
-	require.Equal(t, []ports.FriendInfo{{User: "bob", Share: presence.Share{Mode: presence.Area}}}, list)
+	require.Equal(t, []ports.FriendInfo{{User: "bob", Share: model.Share{Mode: presence.Area}}}, list)
 	info, err := r.GetUser(t.Context(), "alice")
 	require.NoError(t, err)
-	require.Equal(t, ports.UserInfo{User: "alice", Created: 1_700_000_000_000, Self: ports.Self{Share: presence.Share{Mode: presence.None}}}, info)
+	require.Equal(t, ports.UserInfo{User: "alice", Created: 1_700_000_000_000, Self: ports.Self{Share: model.Share{Mode: presence.None}}}, info)
 }
 
 func TestAccounts_Login(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -59,7 +60,7 @@ func (a Administration) Disconnect(ctx context.Context, user presence.PublicID) 
 
 // RevokeAll implements ports.Administration. iat has a precision of one second, so it refuses
 // all tokens of the current second, and returns when the next has begun.
-func (a Administration) RevokeAll(ctx context.Context, user presence.PublicID, spare *[32]byte) (revoked []presence.DeviceID, err error) {
+func (a Administration) RevokeAll(ctx context.Context, user presence.PublicID, spare *[32]byte) (revoked []model.DeviceID, err error) {
 	var notBefore presence.Millis
 	err = a.lockOut(ctx, user, func(ctx context.Context, id presence.UserID) (l store.Lockout, err error) {
 		notBefore = ending.NotBefore(a.Accounts.Now())

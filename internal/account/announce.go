@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -57,11 +58,11 @@ func (a *Accounts) messages(c *store.Change, requests *lately) (all announcement
 	case c.Lockout != nil: // an actor that is changing homes must read the user again
 		all.user(c.Lockout.User, &actors.Resync{})
 	case c.SignedIn != 0:
-		all.user(c.SignedIn, meChanged(&presence.Me{SignedIn: true}))
+		all.user(c.SignedIn, meChanged(&model.Me{SignedIn: true}))
 	case c.Introduced != 0:
-		all.user(c.Introduced, meChanged(&presence.Me{Introduced: true}))
+		all.user(c.Introduced, meChanged(&model.Me{Introduced: true}))
 	case c.Greeted != nil:
-		all.user(c.Greeted.User, meChanged(&presence.Me{Greetings: []string{c.Greeted.ID}}))
+		all.user(c.Greeted.User, meChanged(&model.Me{Greetings: []string{c.Greeted.ID}}))
 	case c.MatchEnded != nil: // the friend's actor needs the revision with which the friendship has begun anew
 		all.user(c.MatchEnded.Friend, &actors.Withdrawn{User: c.MatchEnded.User})
 		all.user(c.MatchEnded.Friend, &actors.Resync{})
@@ -84,7 +85,7 @@ func (a *Accounts) messages(c *store.Change, requests *lately) (all announcement
 		all.user(c.Linked.User, &actors.Join{Stay: *c.Linked})
 	case c.Departure != nil:
 		conn, _ := a.quitting.Load(c.Departure.User)
-		asker, _ := conn.(presence.ConnID)
+		asker, _ := conn.(model.ConnID)
 		all.departure(c.Departure, asker)
 	case c.Banned != nil:
 		all.room(c.Banned.Room, &actors.Forget{User: c.Banned.User, Kicked: true})
@@ -101,9 +102,9 @@ func (a *Accounts) messages(c *store.Change, requests *lately) (all announcement
 	case c.Watchlist != 0:
 		all.user(c.Watchlist, &actors.WatchlistChanged{})
 	case c.Offers != 0:
-		all.user(c.Offers, &actors.Noticed{Notice: presence.Notice{Kind: presence.Offered}})
+		all.user(c.Offers, &actors.Noticed{Notice: model.Notice{Kind: model.Offered}})
 	case c.Alerted != nil:
-		noticed := &actors.Noticed{Notice: presence.Notice{Kind: presence.Alerted, User: c.Alerted.Alert.User, Alert: &c.Alerted.Alert}}
+		noticed := &actors.Noticed{Notice: model.Notice{Kind: model.Alerted, User: c.Alerted.Alert.User, Alert: &c.Alerted.Alert}}
 		for _, viewer := range c.Alerted.To {
 			all.user(viewer, noticed)
 		}
@@ -118,34 +119,34 @@ func (all *announcement) user(id presence.UserID, m actors.Message) {
 	*all = append(*all, actors.Delivery{To: actors.User(id), Message: m})
 }
 
-func (all *announcement) room(key presence.RoomKey, m actors.Message) {
+func (all *announcement) room(key model.RoomKey, m actors.Message) {
 	*all = append(*all, actors.Delivery{To: actors.Room(key), Message: m})
 }
 
 // meChanged tells all devices of a user what changed in the user's own settings and lists.
-func meChanged(me *presence.Me) actors.Message {
-	return &actors.Noticed{Notice: presence.Notice{Kind: presence.Changed, Me: me}}
+func meChanged(me *model.Me) actors.Message {
+	return &actors.Noticed{Notice: model.Notice{Kind: model.Changed, Me: me}}
 }
 
 // relation tells a user's devices that another user moved from the list was to that of a row,
 // such as from requests to friends. A greetingID replaces that user's id in the list of requests.
-func (all *announcement) relation(user presence.UserID, was presence.Relation, is presence.Row, greetingID presence.PublicID) {
-	idIn := func(list presence.Relation) presence.PublicID {
-		if list == presence.Asking && greetingID != "" {
+func (all *announcement) relation(user presence.UserID, was model.Relation, is model.Row, greetingID presence.PublicID) {
+	idIn := func(list model.Relation) presence.PublicID {
+		if list == model.Asking && greetingID != "" {
 			return greetingID
 		}
 		return is.User
 	}
-	me := &presence.Me{}
-	if was != presence.Unrelated {
-		me.Rows = append(me.Rows, presence.Row{User: idIn(was), List: was, Removed: true})
+	me := &model.Me{}
+	if was != model.Unrelated {
+		me.Rows = append(me.Rows, model.Row{User: idIn(was), List: was, Removed: true})
 	}
 	switch is.List {
-	case presence.Unrelated:
-	case presence.Friends:
-		me.Rows = append(me.Rows, presence.Row{User: is.User, List: is.List, Share: is.Share, Match: is.Match})
+	case model.Unrelated:
+	case model.Friends:
+		me.Rows = append(me.Rows, model.Row{User: is.User, List: is.List, Share: is.Share, Match: is.Match})
 	default:
-		me.Rows = append(me.Rows, presence.Row{User: idIn(is.List), List: is.List, Greeting: is.Greeting, Via: is.Via})
+		me.Rows = append(me.Rows, model.Row{User: idIn(is.List), List: is.List, Greeting: is.Greeting, Via: is.Via})
 	}
 	if len(me.Rows) > 0 {
 		all.user(user, meChanged(me))
@@ -154,9 +155,9 @@ func (all *announcement) relation(user presence.UserID, was presence.Relation, i
 
 func (all *announcement) pair(c *store.PairChange) {
 	out, x, y := &c.Outcome, c.A, c.B
-	all.relation(x.ID, out.Was, presence.Row{User: y.Public, List: out.Is, Share: out.A.Mine, Match: out.Match, Greeting: c.Greeter}, c.GreetingIDs.OfB)
+	all.relation(x.ID, out.Was, model.Row{User: y.Public, List: out.Is, Share: out.A.Mine, Match: out.Match, Greeting: c.Greeter}, c.GreetingIDs.OfB)
 	if !lacksGreetingID(c) {
-		all.relation(y.ID, out.BackWas, presence.Row{User: x.Public, List: out.BackIs, Share: out.B.Mine, Match: out.Match, Greeting: c.Greeting, Via: c.Via}, c.GreetingIDs.OfA)
+		all.relation(y.ID, out.BackWas, model.Row{User: x.Public, List: out.BackIs, Share: out.B.Mine, Match: out.Match, Greeting: c.Greeting, Via: c.Via}, c.GreetingIDs.OfA)
 	}
 	block := c.Op == store.Block || c.Op == store.Shun
 	if block || c.Op == store.Unblock {
@@ -167,18 +168,18 @@ func (all *announcement) pair(c *store.PairChange) {
 		return
 	}
 	// To the blocked, a block looks as if the blocker had gone offline for good.
-	seen := presence.Unfriended
+	seen := model.Unfriended
 	if block {
-		seen = presence.Left
+		seen = model.Left
 	}
 	all.user(y.ID, &actors.FriendChanged{Friendship: out.B, Friends: out.Became, Reason: seen})
-	all.user(x.ID, &actors.FriendChanged{Friendship: out.A, Friends: out.Became, Reason: presence.Unfriended})
+	all.user(x.ID, &actors.FriendChanged{Friendship: out.A, Friends: out.Became, Reason: model.Unfriended})
 }
 
 // lacksGreetingID reports whether c is a new greeting through release 0.11, which names only its
 // sender's account. The recipient hears of it as a change of their greetings instead.
 func lacksGreetingID(c *store.PairChange) bool {
-	return c.Op == store.Greet && c.Outcome.BackIs == presence.Asking && c.GreetingIDs.OfA == ""
+	return c.Op == store.Greet && c.Outcome.BackIs == model.Asking && c.GreetingIDs.OfA == ""
 }
 
 // notice tells B of an operation by A. Blocks and the operator's changes give no notice, and
@@ -187,17 +188,17 @@ func (all *announcement) notice(c *store.PairChange, requests *lately, now time.
 	if c.Op != store.Request && c.Op != store.Greet {
 		requests.forget(c.B.ID, c.A.ID) // B's request is answered: a new one is told at once
 	}
-	n := presence.Notice{User: c.A.Public}
+	n := model.Notice{User: c.A.Public}
 	switch out := &c.Outcome; {
 	case lacksGreetingID(c):
 		return
 	case out.Requested && requests.first(c.A.ID, c.B.ID, now):
 		n.User = cmp.Or(c.GreetingIDs.OfA, c.A.Public)
-		n.Kind, n.Stranger, n.Greeting, n.Via = presence.Requested, c.Op == store.Greet, c.Greeting, c.Via
+		n.Kind, n.Stranger, n.Greeting, n.Via = model.Requested, c.Op == store.Greet, c.Greeting, c.Via
 	case out.Became && c.Op != store.Befriend:
-		n.Kind = presence.Accepted
+		n.Kind = model.Accepted
 	case out.Ended && c.Op == store.Remove:
-		n.Kind = presence.Removed
+		n.Kind = model.Removed
 	default:
 		return
 	}
@@ -205,9 +206,9 @@ func (all *announcement) notice(c *store.PairChange, requests *lately, now time.
 }
 
 func (all *announcement) share(c *store.ShareChange) {
-	me := &presence.Me{Share: &c.Share}
+	me := &model.Me{Share: &c.Share}
 	if c.Friend.ID != 0 {
-		me = &presence.Me{Rows: []presence.Row{{User: c.Friend.Public, List: presence.Friends, Share: c.Share}}}
+		me = &model.Me{Rows: []model.Row{{User: c.Friend.Public, List: model.Friends, Share: c.Share}}}
 	}
 	all.user(c.User, &actors.ShareChanged{Friend: c.Friend.ID, Share: c.Share, Rev: c.Rev})
 	all.user(c.User, meChanged(me))
@@ -215,8 +216,8 @@ func (all *announcement) share(c *store.ShareChange) {
 
 func (all *announcement) card(c *store.CardChange) {
 	u := &c.Shown.User
-	all.user(u.ID, meChanged(&presence.Me{Card: c.Change}))
-	renamed := &actors.Noticed{Notice: presence.Notice{Kind: presence.Renamed, User: u.Public}}
+	all.user(u.ID, meChanged(&model.Me{Card: c.Change}))
+	renamed := &actors.Noticed{Notice: model.Notice{Kind: model.Renamed, User: u.Public}}
 	for _, viewer := range c.Shown.Viewers {
 		all.user(viewer, renamed)
 	}
@@ -229,12 +230,12 @@ func (all *announcement) erasure(c *store.Erasure) {
 	u, e := c.User, &c.Erased
 	all.user(u.ID, &actors.Erased{})
 	ended := &actors.FriendChanged{
-		Friendship: presence.Friendship{Friend: u.ID, Public: u.Public, Mine: presence.Share{Mode: presence.None}, Rev: e.Rev},
-		Reason:     presence.Left,
+		Friendship: model.Friendship{Friend: u.ID, Public: u.Public, Mine: model.Share{Mode: presence.None}, Rev: e.Rev},
+		Reason:     model.Left,
 	}
 	for _, friend := range e.Friends {
 		all.user(friend, ended)
-		all.relation(friend, presence.Friends, presence.Row{User: u.Public}, "")
+		all.relation(friend, model.Friends, model.Row{User: u.Public}, "")
 	}
 	*all = append(*all, actors.Delivery{To: actors.AllRooms, Message: &actors.Forget{User: u.Public}})
 	for i := range e.Rooms {
@@ -245,29 +246,29 @@ func (all *announcement) erasure(c *store.Erasure) {
 		}
 	}
 	for _, other := range e.Others {
-		all.relation(other.User, other.List, presence.Row{User: u.Public}, other.GreetingID)
+		all.relation(other.User, other.List, model.Row{User: u.Public}, other.GreetingID)
 	}
 }
 
 // imported makes each user read the friendships once, however many are new.
 func (all *announcement) imported(pairs []store.ImportedPair) {
-	changed := map[presence.UserID]*presence.Me{}
+	changed := map[presence.UserID]*model.Me{}
 	for _, pair := range pairs {
 		for i, u := range pair {
 			me := changed[u.ID]
 			if me == nil {
-				me = &presence.Me{}
+				me = &model.Me{}
 				changed[u.ID] = me
 				all.user(u.ID, meChanged(me))
 				all.user(u.ID, &actors.Resync{})
 			}
-			me.Rows = append(me.Rows, presence.Row{User: pair[1-i].Public, List: presence.Friends})
+			me.Rows = append(me.Rows, model.Row{User: pair[1-i].Public, List: model.Friends})
 		}
 	}
 }
 
 // departure takes a user out of a room. asker is the connection that asked to leave, or 0.
-func (all *announcement) departure(c *store.Departure, asker presence.ConnID) {
+func (all *announcement) departure(c *store.Departure, asker model.ConnID) {
 	if !c.Kicked {
 		all.user(c.User, &actors.Quit{Room: c.Room, Why: presence.WhyLeft, Visit: c.Visit, Conn: asker})
 		all.room(c.Room, &actors.Withdrawn{User: c.User}) // an offline user has no actor to say so

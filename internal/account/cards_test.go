@@ -6,10 +6,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
-func named(name string) presence.CardChange { return presence.CardChange{Name: &name} }
+func named(name string) model.CardChange { return model.CardChange{Name: &name} }
 
 // TestAccounts_ANewNameIsToldToWhoeverSeesIt: and to nobody if it is the old one.
 func TestAccounts_ANewNameIsToldToWhoeverSeesIt(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,8 +21,8 @@ const searchedPages = 50
 type target struct {
 	store.Encounter
 	inPool   func(pool string) bool // whether the user met the stranger there
-	shown    *presence.Stranger     // nil = the stranger has left the user's list
-	greeting *presence.Greeting     // set if the call names the sender of this greeting
+	shown    *model.Stranger        // nil = the stranger has left the user's list
+	greeting *model.Greeting        // set if the call names the sender of this greeting
 	listed   *greeting.Greeting     // the user's side of the greeting that the call names, or of that sender's
 	isBlock  bool                   // the call names an entry of the user's list of blocked strangers
 }
@@ -59,7 +60,7 @@ func (s Strangers) CallStranger(ctx context.Context, user presence.UserID, c por
 }
 
 // greet sends a greeting. In answer to the id of a received one, it accepts that.
-func (s Strangers) greet(ctx context.Context, t *target, mine presence.Meeting, d store.Delivery, text string) (store.Change, error) {
+func (s Strangers) greet(ctx context.Context, t *target, mine model.Meeting, d store.Delivery, text string) (store.Change, error) {
 	o := greeting.Opening{Text: text, Outside: !t.inPool(mine.Pool)}
 	if !o.Outside {
 		o.Own = greeting.Profile{Name: mine.Name, Card: mine.Card}
@@ -97,10 +98,10 @@ func (t *target) findGreeter(ctx context.Context, db store.Greetings, c ports.St
 				other, err = sender, failed
 			}
 		}
-		t.Other, t.listed, t.greeting = other, &listed, &presence.Greeting{Name: listed.Name}
+		t.Other, t.listed, t.greeting = other, &listed, &model.Greeting{Name: listed.Name}
 		return GatewayError(err)
 	}
-	t.greeting = new(presence.Greeting)
+	t.greeting = new(model.Greeting)
 	t.Other, *t.greeting, err = db.Greeted(ctx, t.User, c.Greeter)
 	unknown := errors.Is(err, store.ErrNotFound)
 	if err == nil || unknown && c.Op != ports.OpRequest {
@@ -137,7 +138,7 @@ func (s Strangers) findStranger(ctx context.Context, t *target, c ports.Stranger
 }
 
 // shownAs returns the entry with an id in the user's current list, or nil.
-func (s Strangers) shownAs(ctx context.Context, user presence.UserID, id presence.StrangerID) *presence.Stranger {
+func (s Strangers) shownAs(ctx context.Context, user presence.UserID, id model.StrangerID) *model.Stranger {
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // the call must not fail with the user's actor
 	defer cancel()
 	l, err := s.Around(ctx, user)
@@ -158,14 +159,14 @@ func (s Strangers) shownAs(ctx context.Context, user presence.UserID, id presenc
 }
 
 // nameIn returns the alias of m, unless it was chosen for another pool.
-func (t *target) nameIn(m presence.Meeting) string {
+func (t *target) nameIn(m model.Meeting) string {
 	if t.inPool(m.Pool) {
 		return m.Name
 	}
 	return ""
 }
 
-func (s Strangers) delivery(t *target, mine, theirs presence.Meeting) store.Delivery {
+func (s Strangers) delivery(t *target, mine, theirs model.Meeting) store.Delivery {
 	// Ids outlast an opt-in, so a user who was removed from a pool still has those of its members.
 	senderInPool := mine.Until > t.Now && mine.Pool == theirs.Pool
 	switch {
@@ -181,7 +182,7 @@ func (s Strangers) delivery(t *target, mine, theirs presence.Meeting) store.Deli
 
 // block lists the stranger under the alias that the user is being shown, if any. A stored alias
 // would reveal a new one, and its absence a change or an erasure.
-func (s Strangers) block(ctx context.Context, t *target, theirs presence.Meeting, c ports.StrangerCall) (_ store.Change, err error) {
+func (s Strangers) block(ctx context.Context, t *target, theirs model.Meeting, c ports.StrangerCall) (_ store.Change, err error) {
 	var alias string
 	switch {
 	case t.greeting != nil:

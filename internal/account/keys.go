@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -48,7 +49,7 @@ func (k *Keys) lookUp(ctx context.Context, query func() error) error {
 }
 
 // Check implements ports.Keys.
-func (k *Keys) Check(ctx context.Context, key string) (found presence.DeviceKey, err error) {
+func (k *Keys) Check(ctx context.Context, key string) (found model.DeviceKey, err error) {
 	hash, now := *hashed(key), k.millis()
 	err = k.lookUp(ctx, func() (err error) {
 		found, err = k.db.DeviceKey(ctx, hash)
@@ -63,8 +64,8 @@ func (k *Keys) Check(ctx context.Context, key string) (found presence.DeviceKey,
 }
 
 // Add implements ports.Keys.
-func (k *Keys) Add(ctx context.Context, user presence.PublicID, device presence.DeviceID) (string, error) {
-	key := presence.AppKeyPrefix + rand.Text()
+func (k *Keys) Add(ctx context.Context, user presence.PublicID, device model.DeviceID) (string, error) {
+	key := model.AppKeyPrefix + rand.Text()
 	u, err := k.db.User(ctx, user)
 	if err == nil {
 		err = k.db.AddAppKey(ctx, u.ID, device, *hashed(key), k.millis())
@@ -76,7 +77,7 @@ func (k *Keys) Add(ctx context.Context, user presence.PublicID, device presence.
 }
 
 // List implements ports.Keys.
-func (k *Keys) List(ctx context.Context, user presence.PublicID) (keys []presence.DeviceKey, err error) {
+func (k *Keys) List(ctx context.Context, user presence.PublicID) (keys []model.DeviceKey, err error) {
 	u, err := k.db.User(ctx, user)
 	if err == nil {
 		keys, err = k.db.DeviceKeys(ctx, u.ID)
@@ -85,7 +86,7 @@ func (k *Keys) List(ctx context.Context, user presence.PublicID) (keys []presenc
 }
 
 // Revoke implements ports.Keys. It completes even if the caller disconnects.
-func (k *Keys) Revoke(ctx context.Context, user presence.PublicID, device presence.DeviceID) error {
+func (k *Keys) Revoke(ctx context.Context, user presence.PublicID, device model.DeviceID) error {
 	ctx, cancel := writing(ctx)
 	defer cancel()
 	u, err := k.db.User(ctx, user)
@@ -102,7 +103,7 @@ func (k *Keys) Invite(ctx context.Context, user presence.PublicID, o ports.Invit
 		return ports.SignInInvite{}, GatewayError(err)
 	}
 	now := k.millis()
-	invite := ports.SignInInvite{Secret: presence.SignInPrefix + rand.Text(), Expires: now + presence.Millis(inviteLifetime.Milliseconds())}
+	invite := ports.SignInInvite{Secret: model.SignInPrefix + rand.Text(), Expires: now + presence.Millis(inviteLifetime.Milliseconds())}
 	if o.KeepEarlier {
 		err = k.db.AddSignIn(ctx, u.ID, *hashed(invite.Secret), invite.Expires)
 	} else {
@@ -121,7 +122,7 @@ func (k *Keys) CancelInvites(ctx context.Context, user presence.PublicID) error 
 }
 
 // Preview implements ports.SignIns.
-func (k *Keys) Preview(ctx context.Context, invite string) (found presence.SignIn, err error) {
+func (k *Keys) Preview(ctx context.Context, invite string) (found model.SignIn, err error) {
 	if invite == "" {
 		return found, ports.ErrNotFound
 	}
@@ -133,11 +134,11 @@ func (k *Keys) Preview(ctx context.Context, invite string) (found presence.SignI
 }
 
 // Redeem implements ports.SignIns.
-func (k *Keys) Redeem(ctx context.Context, invite string, device presence.DeviceID) (string, presence.DeviceKey, error) {
+func (k *Keys) Redeem(ctx context.Context, invite string, device model.DeviceID) (string, model.DeviceKey, error) {
 	if _, err := k.Preview(ctx, invite); err != nil { // a guess must not take the write lock
-		return "", presence.DeviceKey{}, err
+		return "", model.DeviceKey{}, err
 	}
-	key := presence.BrowserKeyPrefix + rand.Text()
+	key := model.BrowserKeyPrefix + rand.Text()
 	added, err := k.db.RedeemSignIn(ctx, *hashed(invite), *hashed(key), device, k.millis())
 	return key, added, GatewayError(err)
 }

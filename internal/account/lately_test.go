@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -41,7 +42,7 @@ func TestAccounts_ARequestRepeatedIsHeardOnceAMinute(t *testing.T) {
 	require.NoError(t, r.friend("alice", ports.OpRequest, "bob"))
 	waiting, err := r.Requests(t.Context(), r.ids["bob"])
 	require.NoError(t, err)
-	require.Equal(t, []presence.Notice{{Kind: presence.Requested, User: "alice"}}, waiting, "it is there, if not heard")
+	require.Equal(t, []model.Notice{{Kind: model.Requested, User: "alice"}}, waiting, "it is there, if not heard")
 	require.NoError(t, r.friend("alice", ports.OpRequest, "eve"))
 	require.Equal(t, []string{"eve: notice 0 of alice"}, r.tellings(), "others are heard")
 	require.NoError(t, r.friend("alice", ports.OpRemove, "bob"))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -34,7 +35,7 @@ func (a *Accounts) tellLift(ctx context.Context, user, friend presence.UserID, m
 		return err
 	}
 	if now := a.millis(); was.At(now) > mode {
-		a.Tell(actors.User(user), &actors.Lifted{Lift: presence.Lift{Viewer: friend, Mode: was.At(now), At: now}})
+		a.Tell(actors.User(user), &actors.Lifted{Lift: model.Lift{Viewer: friend, Mode: was.At(now), At: now}})
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -16,8 +17,8 @@ const (
 )
 
 // Around implements ports.Strangers.
-func (s Strangers) Around(ctx context.Context, user presence.UserID) (*presence.Lookout, error) {
-	var stored *presence.Lookout
+func (s Strangers) Around(ctx context.Context, user presence.UserID) (*model.Lookout, error) {
+	var stored *model.Lookout
 	for polls := 0; ; polls++ {
 		state, _, err := s.Inspect(ctx, user, false)
 		if err != nil || state.Strangers != nil {
@@ -28,19 +29,19 @@ func (s Strangers) Around(ctx context.Context, user presence.UserID) (*presence.
 				return nil, GatewayError(err)
 			}
 		}
-		if !stored.On || stored.Status == presence.StrangersHidden || state.Heard == 0 {
+		if !stored.On || stored.Status == model.StrangersHidden || state.Heard == 0 {
 			return stored, nil
 		}
 		if polls == firstListPolls || !task.Pause(ctx, firstListPause) {
-			stored.Status, stored.Cause = presence.StrangersUnavailable, actors.CauseTimeout
+			stored.Status, stored.Cause = model.StrangersUnavailable, actors.CauseTimeout
 			return stored, nil
 		}
 	}
 }
 
 // storedLookout describes the opt-in of a user who has no position.
-func (s Strangers) storedLookout(ctx context.Context, user presence.UserID) (*presence.Lookout, error) {
-	l, now := &presence.Lookout{MinPeople: s.Rules.MinPeople, Side: s.Rules.Side()}, s.millis()
+func (s Strangers) storedLookout(ctx context.Context, user presence.UserID) (*model.Lookout, error) {
+	l, now := &model.Lookout{MinPeople: s.Rules.MinPeople, Side: s.Rules.Side()}, s.millis()
 	m, err := s.Store.Meeting(ctx, user)
 	if err != nil || m.Until <= now {
 		return l, err
@@ -49,13 +50,13 @@ func (s Strangers) storedLookout(ctx context.Context, user presence.UserID) (*pr
 	if err != nil {
 		return nil, err
 	}
-	l.On, l.Own, l.Until, l.Next, l.Status = true, m, m.Until, s.Rules.Looks(user, now), presence.StrangersNoFix
+	l.On, l.Own, l.Until, l.Next, l.Status = true, m, m.Until, s.Rules.Looks(user, now), model.StrangersNoFix
 	if u.All.At(now) == presence.None {
-		l.Status = presence.StrangersHidden
+		l.Status = model.StrangersHidden
 	} else if m.Linger {
 		at, listed, err := s.Store.LingersAt(ctx, user, s.Rules.ThisTick(now))
 		if listed && s.Rules.Snap(at) == at {
-			l.Status = presence.StrangersLingering
+			l.Status = model.StrangersLingering
 		}
 		return l, err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/domain/visibility"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/spread"
 	"github.com/kith-nearby/kith/presence"
@@ -41,7 +42,7 @@ func (a *Accounts) Attached(ctx context.Context, user presence.UserID, told port
 		if err != nil || self == told {
 			return GatewayError(err)
 		}
-		a.Tell(actors.User(user), meChanged(&presence.Me{Share: &self.Share, Card: presence.CardChange{Name: &self.Card.Name, Color: &self.Card.Color}}))
+		a.Tell(actors.User(user), meChanged(&model.Me{Share: &self.Share, Card: model.CardChange{Name: &self.Card.Name, Color: &self.Card.Color}}))
 		told = self
 	}
 }
@@ -143,7 +144,7 @@ func (a *Accounts) inspectAll(ctx context.Context, ids []presence.UserID) (state
 
 // linger has friends who do not share any more go offline as who has hung up does, and
 // not before they leave the view.
-func (a *Accounts) linger(friends []ports.MyFriend, near []presence.Near, now presence.Millis) {
+func (a *Accounts) linger(friends []ports.MyFriend, near []model.Near, now presence.Millis) {
 	states := make(map[presence.PublicID]presence.State, len(near))
 	for i := range near {
 		states[near[i].Position.User] = near[i].Position.State

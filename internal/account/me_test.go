@@ -13,27 +13,28 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // mine is what a client knows that keeps what `me` messages say.
 type mine struct {
-	share presence.Share
+	share model.Share
 	card  presence.Card
-	lists map[presence.Relation]map[presence.PublicID]presence.Share
+	lists map[model.Relation]map[presence.PublicID]model.Share
 }
 
 func (r *accountsRig) mineOf(user presence.PublicID) *mine {
 	if r.mine[user] == nil {
-		r.mine[user] = &mine{lists: map[presence.Relation]map[presence.PublicID]presence.Share{
-			presence.Friends: {}, presence.Asking: {}, presence.Asked: {}, presence.Blocked: {},
+		r.mine[user] = &mine{lists: map[model.Relation]map[presence.PublicID]model.Share{
+			model.Friends: {}, model.Asking: {}, model.Asked: {}, model.Blocked: {},
 		}}
 	}
 	return r.mine[user]
 }
 
-func (m *mine) apply(me *presence.Me) {
+func (m *mine) apply(me *model.Me) {
 	if me.Share != nil {
 		m.share = *me.Share
 	}
@@ -52,14 +53,14 @@ func (r *accountsRig) requireMine(t *testing.T, user presence.PublicID) {
 	t.Helper()
 	me, err := r.Me(t.Context(), r.ids[user], "")
 	require.NoError(t, err)
-	want := &mine{share: me.Share, card: me.Card, lists: map[presence.Relation]map[presence.PublicID]presence.Share{presence.Friends: {}}}
+	want := &mine{share: me.Share, card: me.Card, lists: map[model.Relation]map[presence.PublicID]model.Share{model.Friends: {}}}
 	for _, f := range me.Friends {
-		want.lists[presence.Friends][f.User] = f.Share
+		want.lists[model.Friends][f.User] = f.Share
 	}
-	for list, names := range map[presence.Relation][]presence.Person{presence.Asking: me.Requests, presence.Asked: me.Asked, presence.Blocked: me.Blocked} {
-		want.lists[list] = map[presence.PublicID]presence.Share{}
+	for list, names := range map[model.Relation][]model.Person{model.Asking: me.Requests, model.Asked: me.Asked, model.Blocked: me.Blocked} {
+		want.lists[list] = map[presence.PublicID]model.Share{}
 		for _, p := range names {
-			want.lists[list][p.User] = presence.Share{}
+			want.lists[list][p.User] = model.Share{}
 		}
 	}
 	require.Equal(t, want, r.mineOf(user), "%s", user)
@@ -113,7 +114,7 @@ func TestAccounts_NoBlockIsUndoneByTheOperator(t *testing.T) {
 	require.Empty(t, r.tellings())
 	me, err := r.Me(t.Context(), r.ids["h1"], "")
 	require.NoError(t, err)
-	require.Equal(t, []presence.Person{{User: "h2"}}, me.Blocked)
+	require.Equal(t, []model.Person{{User: "h2"}}, me.Blocked)
 	require.Empty(t, me.Friends)
 }
 
@@ -146,7 +147,7 @@ func TestAccounts_AttachedRepairsWhatWasReadTooEarly(t *testing.T) {
 	require.NoError(t, r.Attached(t.Context(), r.ids["alice"], told))
 	require.Equal(t, presence.None, r.mineOf("alice").share.Mode)
 	delete(r.mine, "alice")
-	require.NoError(t, r.Attached(t.Context(), r.ids["alice"], ports.Self{Share: presence.Share{Mode: presence.None}}))
+	require.NoError(t, r.Attached(t.Context(), r.ids["alice"], ports.Self{Share: model.Share{Mode: presence.None}}))
 	require.Empty(t, r.mine, "nothing has changed")
 }
 
@@ -232,10 +233,10 @@ func TestAccounts_MeShowsOnlyWhoShares(t *testing.T) {
 	is(presence.Offline, end-510, "it has ended, and nobody has written that yet")
 	require.NoError(t, r.endShares(ctx))
 	is(presence.Offline, end, "seen to the end")
-	require.Equal(t, presence.Share{Mode: presence.None}, r.mineOf("bob").share)
+	require.Equal(t, model.Share{Mode: presence.None}, r.mineOf("bob").share)
 	now += 9000
 	require.NoError(t, r.endShares(ctx))
-	require.Equal(t, presence.Share{Mode: presence.None}, r.mineOf("bob").lists[presence.Friends]["alice"])
+	require.Equal(t, model.Share{Mode: presence.None}, r.mineOf("bob").lists[model.Friends]["alice"])
 	r.requireMine(t, "bob")
 
 	// Who has left is remembered.
@@ -268,7 +269,7 @@ func TestAccounts_WhoHidesGoesOfflineAsWhoHangsUp(t *testing.T) {
 	now := int64(1_700_000_000_000)
 	r.Now = func() time.Time { return time.UnixMilli(now) }
 	r.Grace = 30 * time.Second
-	var view []presence.Near
+	var view []model.Near
 	r.Inspect = func(_ context.Context, id presence.UserID, _ bool) (user.Snapshot, bool, error) {
 		if id == r.ids["alice"] {
 			return user.Snapshot{State: presence.Live, Near: view}, true, nil
@@ -287,6 +288,6 @@ func TestAccounts_WhoHidesGoesOfflineAsWhoHangsUp(t *testing.T) {
 	require.Equal(t, presence.Live, state(), "he may come back")
 	now += 20_000
 	require.Equal(t, presence.Offline, state())
-	view = []presence.Near{{Position: &presence.Position{User: "bob", State: presence.Idle}}}
+	view = []model.Near{{Position: &presence.Position{User: "bob", State: presence.Idle}}}
 	require.Equal(t, presence.Idle, state(), "not before he leaves the view")
 }

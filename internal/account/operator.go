@@ -5,12 +5,13 @@ import (
 	"errors"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // PutUser implements ports.Operator.
-func (a *Accounts) PutUser(ctx context.Context, user presence.PublicID, change presence.CardChange) (bool, error) {
+func (a *Accounts) PutUser(ctx context.Context, user presence.PublicID, change model.CardChange) (bool, error) {
 	u, created, err := a.ensure(ctx, user)
 	if created { // the id may have been erased in this second
 		err = a.await(ctx, u.Access.NotBefore)
@@ -18,7 +19,7 @@ func (a *Accounts) PutUser(ctx context.Context, user presence.PublicID, change p
 	switch {
 	case err != nil:
 		return created, GatewayError(err)
-	case change != (presence.CardChange{}):
+	case change != (model.CardChange{}):
 		return created, a.SetCard(ctx, u.ID, change)
 	case created:
 		return true, nil

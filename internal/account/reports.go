@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -38,7 +39,7 @@ func (p profile) MarshalJSON() ([]byte, error) {
 
 // report describes the stranger as the user last saw them. An offender may have changed the card
 // while the user was still looking, so it adds the earlier profiles, newest first.
-func (s Strangers) report(ctx context.Context, t *target, theirs presence.Meeting, c ports.StrangerCall) (*store.StrangerEvent, error) {
+func (s Strangers) report(ctx context.Context, t *target, theirs model.Meeting, c ports.StrangerCall) (*store.StrangerEvent, error) {
 	seen, err := s.profilesSeen(ctx, t, c.ID)
 	last := profile{name: t.nameIn(theirs)}
 	if t.shown != nil {
@@ -70,7 +71,7 @@ func (s Strangers) report(ctx context.Context, t *target, theirs presence.Meetin
 }
 
 // profilesSeen returns the stranger's profiles that the user can have been shown, newest first.
-func (s Strangers) profilesSeen(ctx context.Context, t *target, id presence.StrangerID) (seen []profile, err error) {
+func (s Strangers) profilesSeen(ctx context.Context, t *target, id model.StrangerID) (seen []profile, err error) {
 	all, looked, blocked, err := s.Store.StrangerProfiles(ctx, t.Encounter)
 	last, ended := s.lastSight(ctx, t, looked, blocked), presence.Millis(0)
 	for _, m := range all {
@@ -88,8 +89,8 @@ func (s Strangers) profilesSeen(ctx context.Context, t *target, id presence.Stra
 }
 
 // inUse reports whether lists still had an id at a tick, which decides how long the id is valid.
-func (s Strangers) inUse(viewer presence.UserID, id presence.StrangerID, tick presence.Millis) bool {
-	_, valid := s.Rules.Resolve(viewer, id, tick+s.Rules.Tick+presence.Millis(presence.StrangerIDLife.Milliseconds()))
+func (s Strangers) inUse(viewer presence.UserID, id model.StrangerID, tick presence.Millis) bool {
+	_, valid := s.Rules.Resolve(viewer, id, tick+s.Rules.Tick+presence.Millis(model.StrangerIDLife.Milliseconds()))
 	return valid
 }
 
@@ -114,5 +115,5 @@ func (s Strangers) hasList(ctx context.Context, user presence.UserID) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // a report must not fail with the user's actor
 	defer cancel()
 	state, _, err := s.Inspect(ctx, user, false)
-	return err == nil && state.Strangers != nil && state.Strangers.On && state.Strangers.Status == presence.StrangersOK
+	return err == nil && state.Strangers != nil && state.Strangers.On && state.Strangers.Status == model.StrangersOK
 }

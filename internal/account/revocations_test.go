@@ -9,10 +9,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/sqlitetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // flakyRevocations fails its query while down is set.
@@ -40,8 +40,8 @@ func storeWithAnn(t *testing.T) store.Database {
 func TestKeys_RecheckFindsTheRevocationsOfAnotherNode(t *testing.T) {
 	ctx, db := t.Context(), &flakyRevocations{Database: storeWithAnn(t)}
 	here, there := NewKeys(db, time.Now), NewKeys(db, time.Now)
-	var revoked []presence.DeviceID
-	watch := func(device presence.DeviceID) (stop func()) {
+	var revoked []model.DeviceID
+	watch := func(device model.DeviceID) (stop func()) {
 		key, err := here.Add(ctx, "ann", device)
 		require.NoError(t, err)
 		return there.Watch(key, func() { revoked = append(revoked, device) })
@@ -54,7 +54,7 @@ func TestKeys_RecheckFindsTheRevocationsOfAnotherNode(t *testing.T) {
 	require.Empty(t, revoked)
 	db.down.Store(false)
 	require.NoError(t, there.Recheck(ctx))
-	require.Equal(t, []presence.DeviceID{"first"}, revoked)
+	require.Equal(t, []model.DeviceID{"first"}, revoked)
 
 	stopFirst()
 	stopSecond()

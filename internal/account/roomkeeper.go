@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -133,7 +134,7 @@ func (r *Rooms) CloseRoom(ctx context.Context, by presence.UserID, id presence.R
 }
 
 // Invitees implements ports.RoomKeeper.
-func (r *Rooms) Invitees(ctx context.Context, by presence.UserID, id presence.RoomID, who presence.PublicID) ([]presence.Stay, error) {
+func (r *Rooms) Invitees(ctx context.Context, by presence.UserID, id presence.RoomID, who presence.PublicID) ([]model.Stay, error) {
 	all, err := r.Store.Invitees(ctx, id, by, who, r.millis())
 	return all, roomError(err)
 }

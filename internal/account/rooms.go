@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/internal/work/task"
@@ -46,11 +47,11 @@ var roomOps = map[string]func(*Rooms, context.Context, *caller, *ports.RoomCall)
 // caller is who asks, on which connection.
 type caller struct {
 	user presence.UserID
-	conn presence.ConnID
+	conn model.ConnID
 }
 
 // Call implements ports.Rooms.
-func (r *Rooms) Call(ctx context.Context, user presence.UserID, conn presence.ConnID, c *ports.RoomCall) (ports.RoomDone, error) {
+func (r *Rooms) Call(ctx context.Context, user presence.UserID, conn model.ConnID, c *ports.RoomCall) (ports.RoomDone, error) {
 	do := roomOps[c.Op]
 	if do == nil {
 		return ports.RoomDone{}, fmt.Errorf("unknown room operation %.16q", c.Op)
@@ -120,10 +121,10 @@ func (r *Rooms) complete(n *store.NewRoom, now presence.Millis) error {
 		n.ID = presence.RoomID(strings.ToLower(rand.Text()))
 	}
 	if n.Capacity == 0 {
-		n.Capacity = presence.DefaultCapacity
+		n.Capacity = model.DefaultCapacity
 	}
 	if n.Until == 0 {
-		n.Until = now + presence.RoomLasts
+		n.Until = now + model.RoomLasts
 	}
 	return mayLast(n.Until, now)
 }
@@ -139,7 +140,7 @@ func mayLast(until, now presence.Millis) error {
 	switch {
 	case until <= now:
 		return ports.ErrPast
-	case until > now+presence.LongestRoom:
+	case until > now+model.LongestRoom:
 		return ports.ErrTooLate
 	}
 	return nil
@@ -200,7 +201,7 @@ func (r *Rooms) tellCaller(user presence.UserID, m actors.Message) {
 }
 
 // changed tells the room's actor what the room is now. If that fails, the change log does it later.
-func (r *Rooms) changed(ctx context.Context, room *presence.Room) {
+func (r *Rooms) changed(ctx context.Context, room *model.Room) {
 	_ = r.publish(ctx, &store.Change{Room: room})
 }
 
@@ -255,7 +256,7 @@ func (r *Rooms) revoke(ctx context.Context, by *caller, c *ports.RoomCall) (done
 }
 
 func (r *Rooms) pin(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
-	s := presence.Spot{Key: c.Key, Name: c.Name}
+	s := model.Spot{Key: c.Key, Name: c.Name}
 	if c.At != nil {
 		s.At = *c.At
 	}
@@ -267,7 +268,7 @@ func (r *Rooms) pin(ctx context.Context, by *caller, c *ports.RoomCall) (done po
 }
 
 func (r *Rooms) kick(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
-	var invitees []presence.Stay
+	var invitees []model.Stay
 	if r.Committed == nil { // otherwise the change log names them
 		if invitees, err = r.Invitees(ctx, by.user, c.Room, c.Peer); err != nil {
 			return done, err
@@ -298,7 +299,7 @@ func (r *Rooms) close(ctx context.Context, by *caller, c *ports.RoomCall) (done 
 func (r *Rooms) Guest(ctx context.Context, invite, token, name string) (g ports.Guest, err error) {
 	ctx, cancel := writing(ctx)
 	defer cancel()
-	var stay presence.Stay
+	var stay model.Stay
 	if token == "" {
 		token = ports.GuestToken + rand.Text()
 		stay, err = r.Store.GuestComes(ctx, store.NewGuest{
@@ -314,22 +315,22 @@ func (r *Rooms) Guest(ctx context.Context, invite, token, name string) (g ports.
 }
 
 // Attached implements ports.Rooms.
-func (r *Rooms) Attached(ctx context.Context, user presence.UserID, conn presence.ConnID) error {
+func (r *Rooms) Attached(ctx context.Context, user presence.UserID, conn model.ConnID) error {
 	return r.enter(ctx, user, conn, r.Store.Back)
 }
 
 // Resume is like Attached, and also enters the rooms from which the user is absent. If some are
 // full, the error names them, and the user enters each when it has a seat.
-func (r *Rooms) Resume(ctx context.Context, user presence.UserID, conn presence.ConnID) error {
+func (r *Rooms) Resume(ctx context.Context, user presence.UserID, conn model.ConnID) error {
 	if err := r.enter(ctx, user, conn, r.Store.Resume); err != nil {
 		return err
 	}
-	return r.enter(ctx, user, conn, func(ctx context.Context, user presence.UserID, now presence.Millis) ([]presence.Stay, error) {
+	return r.enter(ctx, user, conn, func(ctx context.Context, user presence.UserID, now presence.Millis) ([]model.Stay, error) {
 		return r.Store.Reseat(ctx, user, 0, now)
 	})
 }
 
-func (r *Rooms) enter(ctx context.Context, user presence.UserID, conn presence.ConnID, stays func(context.Context, presence.UserID, presence.Millis) ([]presence.Stay, error)) error {
+func (r *Rooms) enter(ctx context.Context, user presence.UserID, conn model.ConnID, stays func(context.Context, presence.UserID, presence.Millis) ([]model.Stay, error)) error {
 	ctx, end := r.begin(ctx, user)
 	defer end()
 	all, err := stays(ctx, user, r.millis())

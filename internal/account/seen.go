@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/internal/work/job"
@@ -137,7 +138,7 @@ func (a *Accounts) endShares(ctx context.Context) error {
 }
 
 // storedShare reads a user's share with a friend, or with everyone (0).
-func (a *Accounts) storedShare(ctx context.Context, user, friend presence.UserID) (presence.Share, error) {
+func (a *Accounts) storedShare(ctx context.Context, user, friend presence.UserID) (model.Share, error) {
 	u, err := a.Store.UserByID(ctx, user)
 	if friend == 0 || err != nil {
 		return u.All, err

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Sessions gives out session numbers. A number is the time at which the session begins,
@@ -54,7 +54,7 @@ func (s *Sessions) Close() { s.stop() }
 
 // Next returns the number of a session that begins now. It never waits for the store: if
 // the number is above the bound, the bound is raised right after.
-func (s *Sessions) Next(now time.Time) presence.Session {
+func (s *Sessions) Next(now time.Time) model.Session {
 	for {
 		last := s.last.Load()
 		n := max(uint64(max(now.UnixMicro(), 0)), last+1)
@@ -64,13 +64,13 @@ func (s *Sessions) Next(now time.Time) presence.Session {
 		if n > s.bound.Load() {
 			s.short.Notify()
 		}
-		return presence.Session(n)
+		return model.Session(n)
 	}
 }
 
 // Raise makes all further numbers greater than session. It ignores a session from too far
-// in the future (presence.Session.Believable).
-func (s *Sessions) Raise(session presence.Session) {
+// in the future (model.Session.Believable).
+func (s *Sessions) Raise(session model.Session) {
 	if !session.Believable(s.now()) {
 		return
 	}

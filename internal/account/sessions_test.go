@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestSessions_RiseWhateverTheClockDoes(t *testing.T) {
@@ -114,7 +114,7 @@ func TestSessions_Raise(t *testing.T) {
 	require.EqualValues(t, 9_000_001, s.Next(now))
 	s.Raise(4)
 	require.EqualValues(t, 9_000_002, s.Next(now))
-	s.Raise(presence.Session(now.Add(presence.MostAhead).UnixMicro()) + 1)
+	s.Raise(model.Session(now.Add(model.MostAhead).UnixMicro()) + 1)
 	require.EqualValues(t, 9_000_003, s.Next(now), "no clock is that far off")
 }
 

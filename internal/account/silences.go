@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -19,7 +20,7 @@ const (
 	silenceRetry = presence.Millis(60_000)
 )
 
-// CheckSilences notifies users of friends who have been silent for presence.SilentAfter, and
+// CheckSilences notifies users of friends who have been silent for model.SilentAfter, and
 // reports whether more checks are due. It uses only the time that Me shows as last seen, which
 // is the same for a friend who hides and one whose phone is dead.
 func (a *Accounts) CheckSilences(ctx context.Context, db store.AlertChoices) (more bool, err error) {
@@ -67,7 +68,7 @@ func postponeNotifications(all []store.Silence) []store.Silence {
 func judgeSilence(s *store.Silence, seen, now presence.Millis, partial bool) {
 	first, overdue := s.Seen == 0, now-s.Due > silenceCheck
 	s.Seen, s.Due = max(s.Seen, seen), now+silenceCheck
-	switch end := s.Seen + presence.SilentAfter; {
+	switch end := s.Seen + model.SilentAfter; {
 	case s.Seen <= s.Alerted:
 	case now < end:
 		s.Due = min(s.Due, end)

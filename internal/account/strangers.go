@@ -8,6 +8,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,11 +16,11 @@ import (
 // Strangers implements ports.Strangers.
 type Strangers struct {
 	*Accounts
-	Rules *presence.Strangers
+	Rules *model.Strangers
 }
 
 // OptIn implements ports.Strangers.
-func (s Strangers) OptIn(ctx context.Context, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
+func (s Strangers) OptIn(ctx context.Context, user presence.UserID, c model.MeetingChange, pools model.Pools) (begin func(), err error) {
 	begin, err = s.changeMeeting(ctx, user, c, pools)
 	// A later opt-in replaces the opt-out, but is no consent to the shares.
 	if decided := err == nil || errors.Is(err, fence.ErrReplaced); c.EndMatches && decided {
@@ -46,19 +47,19 @@ func (s Strangers) endMatches(ctx context.Context, user presence.UserID) error {
 	return nil
 }
 
-func (s Strangers) changeMeeting(ctx context.Context, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
+func (s Strangers) changeMeeting(ctx context.Context, user presence.UserID, c model.MeetingChange, pools model.Pools) (begin func(), err error) {
 	ctx, cancel := writing(ctx)
 	defer cancel()
-	admit := func(m presence.Meeting) error {
+	admit := func(m model.Meeting) error {
 		if !pools.Admit(m.Pool) {
-			return presence.ErrPool
+			return model.ErrPool
 		}
 		return nil
 	}
 	now := s.millis()
 	m, err := s.Store.OptIn(ctx, user, store.OptIn{MeetingChange: c, Now: now, Tick: s.Rules.ThisTick(now), Pools: pools, Check: admit})
-	if errors.Is(err, presence.ErrPool) {
-		return nil, presence.ErrPool
+	if errors.Is(err, model.ErrPool) {
+		return nil, model.ErrPool
 	}
 	if err = s.chosen(ctx, err); err != nil {
 		return nil, err
@@ -84,7 +85,7 @@ func (s Strangers) Side() int { return s.Rules.Side() }
 
 // begin tells the user's actor what was decided last: of two connections that decide at the
 // same time, the one that was first in the store may come here last.
-func (s Strangers) begin(ctx context.Context, user presence.UserID, m presence.Meeting) {
+func (s Strangers) begin(ctx context.Context, user presence.UserID, m model.Meeting) {
 	defer s.turns.lock(user, user)()
 	ctx, cancel := writing(ctx)
 	defer cancel()

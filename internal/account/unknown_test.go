@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -32,7 +33,7 @@ func (n *noted) Do(ctx context.Context, op store.Op, a, b presence.UserID, now p
 	return n.Database.Do(ctx, op, a, b, now)
 }
 
-func (n *noted) SetShare(ctx context.Context, id, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (presence.Friendship, error) {
+func (n *noted) SetShare(ctx context.Context, id, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (model.Friendship, error) {
 	n.asked = append(n.asked, "SetShare")
 	return n.Database.SetShare(ctx, id, friend, mode, until, then)
 }

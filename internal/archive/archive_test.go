@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/s3test"
 	"github.com/kith-nearby/kith/presence"
@@ -37,8 +38,8 @@ func manyRows(n int) []Row {
 	rows := make([]Row, n)
 	for i := range rows {
 		_, _ = source.Read(id[:])
-		device := presence.DeviceID(hex.EncodeToString(id[:]))
-		rows[i] = Row{User: presence.UserID(1 + i/perUser*2), Device: device, Fix: presence.Fix{
+		device := model.DeviceID(hex.EncodeToString(id[:]))
+		rows[i] = Row{User: presence.UserID(1 + i/perUser*2), Device: device, Fix: model.Fix{
 			At:  geo.Point{Lat: r.Int32N(900_000_000), Lng: -r.Int32N(1_800_000_000)},
 			Seq: uint64(i), TS: presence.Millis(i % perUser), Speed: r.Float32(),
 		}}

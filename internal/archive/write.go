@@ -9,6 +9,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -45,8 +46,8 @@ type record struct {
 // Row is one fix with its owner.
 type Row struct {
 	User   presence.UserID
-	Device presence.DeviceID
-	Fix    presence.Fix
+	Device model.DeviceID
+	Fix    model.Fix
 }
 
 func (r *record) row() Row {
@@ -59,7 +60,7 @@ func (r *record) row() Row {
 	if r.DeviceTime {
 		r.Sent = r.TS
 	}
-	return Row{User: presence.UserID(r.UserID), Device: presence.DeviceID(r.Device), Fix: presence.Fix{
+	return Row{User: presence.UserID(r.UserID), Device: model.DeviceID(r.Device), Fix: model.Fix{
 		At:  geo.Point{Lat: int32(math.Round(r.Lat * 1e7)), Lng: int32(math.Round(r.Lng * 1e7))},
 		Seq: r.Seq, TS: presence.Millis(r.TS), Sent: presence.Millis(r.Sent), Mock: r.Mock,
 		Accuracy: orUnset(r.Accuracy), Altitude: orUnset(r.Altitude), Speed: orUnset(r.Speed), Heading: orUnset(r.Heading), Battery: orUnset(r.Battery),

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/notify"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
@@ -112,12 +113,12 @@ func (f *fixture) browser(at *pushtest.Service, user presence.UserID, answers ..
 }
 
 // enqueue writes the rows that the store writes for an alert.
-func (f *fixture) enqueue(to presence.UserID, a presence.Alert) {
+func (f *fixture) enqueue(to presence.UserID, a model.Alert) {
 	a.User = "bob"
 	body, err := json.Marshal(map[string]any{"Kind": a.Kind, "User": a.User, "On": a.On, "TS": a.TS, "Place": a.Place, "Name": a.Name})
 	require.NoError(f.t, err)
 	_, err = f.sql.ExecContext(f.t.Context(), "INSERT INTO push_message (subscription, about, body, at, sos) SELECT id, ?, ?, ?, ? FROM push_subscription WHERE user = ?",
-		int64(f.bob), string(body), f.clock.Load(), a.Kind == presence.SOSAlert, int64(to))
+		int64(f.bob), string(body), f.clock.Load(), a.Kind == model.SOSAlert, int64(to))
 	require.NoError(f.t, err)
 	f.wake()
 }
@@ -125,10 +126,10 @@ func (f *fixture) enqueue(to presence.UserID, a presence.Alert) {
 // wake signals a change that has bypassed the store.
 func (f *fixture) wake() { job.Commits(f.db).Notify() }
 
-func near(ts presence.Millis) presence.Alert { return presence.Alert{Kind: presence.NearAlert, TS: ts} }
+func near(ts presence.Millis) model.Alert { return model.Alert{Kind: model.NearAlert, TS: ts} }
 
-func sos(ts presence.Millis) presence.Alert {
-	return presence.Alert{Kind: presence.SOSAlert, On: true, TS: ts}
+func sos(ts presence.Millis) model.Alert {
+	return model.Alert{Kind: model.SOSAlert, On: true, TS: ts}
 }
 
 // receives expects messages with these times next.

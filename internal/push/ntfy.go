@@ -16,6 +16,7 @@ import (
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/webhook"
 	"github.com/kith-nearby/kith/presence"
@@ -40,7 +41,7 @@ var (
 )
 
 // SubscribeTopic implements ports.Notifications.
-func (s *Service) SubscribeTopic(ctx context.Context, user presence.UserID, device presence.DeviceID, topic, token string) (string, error) {
+func (s *Service) SubscribeTopic(ctx context.Context, user presence.UserID, device model.DeviceID, topic, token string) (string, error) {
 	u, err := s.cfg.checkTopic(strings.TrimSpace(topic))
 	if token = strings.TrimSpace(token); err == nil && !accessToken.MatchString(token) {
 		err = fmt.Errorf("%w: copy it from the ntfy server; it begins with tk_", ports.ErrNtfyToken)
@@ -51,7 +52,7 @@ func (s *Service) SubscribeTopic(ctx context.Context, user presence.UserID, devi
 	// Unlike a browser, a topic can be shared, so one user does not take it from another.
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d %s", int64(user), u))
 	stored := store.PushSubscription{
-		PushSubscription: presence.PushSubscription{
+		PushSubscription: model.PushSubscription{
 			Endpoint: ntfyEndpoint + url.Values{"topic": {u.String()}, "token": {token}}.Encode(), P256DH: ntfyP256DH, Auth: ntfyAuth, Device: device,
 		},
 		ID: hex.EncodeToString(sum[:16]), User: user, Service: u.Host + ntfyService,
@@ -86,7 +87,7 @@ func (c *Config) trusts(topic *url.URL) bool {
 }
 
 // pageFor returns the address that a tap on a message opens, or "" without a public URL.
-func (c *Config) pageFor(a *presence.Alert) string {
+func (c *Config) pageFor(a *model.Alert) string {
 	page, err := url.Parse(strings.TrimRight(c.PublicURL, "/") + "/")
 	if err != nil || page.Host == "" {
 		return ""
@@ -111,7 +112,7 @@ func (s *sender) publish(ctx context.Context, m *store.PushMessage, service stri
 		return reply{result: rejected}
 	}
 	title, priority := "Kith", "3"
-	if m.Alert.Kind == presence.SOSAlert && m.Alert.On {
+	if m.Alert.Kind == model.SOSAlert && m.Alert.On {
 		title, priority = "Kith SOS", "5"
 	}
 	request.Header = http.Header{"Content-Type": {"text/plain; charset=utf-8"}, "X-Title": {title}, "X-Priority": {priority}}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/webhook"
 	"github.com/kith-nearby/kith/presence"
@@ -68,7 +69,7 @@ func TestP4_OnlyTheOperatorsNtfyServerMayBePrivate(t *testing.T) {
 }
 
 func TestNtfy_AGreetingIsNamedByAliasAndOpensItself(t *testing.T) {
-	a := &presence.Alert{Kind: notify.GreetingAlert, User: "s~ID", Place: "s~ID", Name: "Fox\nSOS"}
+	a := &model.Alert{Kind: notify.GreetingAlert, User: "s~ID", Place: "s~ID", Name: "Fox\nSOS"}
 	require.Equal(t, "Message from Fox SOS.", sentence(notify.Payload(a, "Robert"), 0))
 	require.Equal(t, "https://kith.test/#greeting=s~ID", (&Config{PublicURL: "https://kith.test"}).pageFor(a))
 	require.Empty(t, new(Config).pageFor(a))
@@ -149,7 +150,7 @@ func FuzzSentence(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, name string) {
-		text := sentence(notify.Payload(&presence.Alert{Kind: presence.PlaceAlert, User: "bob", Name: name}, name), 0)
+		text := sentence(notify.Payload(&model.Alert{Kind: model.PlaceAlert, User: "bob", Name: name}, name), 0)
 		require.True(t, utf8.ValidString(text))
 		require.False(t, strings.ContainsAny(text, "\r\n\x00\u0085\u2028\u202e"), text)
 	})

@@ -17,9 +17,9 @@ import (
 	webpush "github.com/SherClockHolmes/webpush-go"
 
 	"github.com/kith-nearby/kith/internal/domain/notify"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/webhook"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const (
@@ -73,7 +73,7 @@ func (s *sender) repeatSOS(ctx context.Context, to store.PushSubscription) resul
 		return retried
 	}
 	for _, call := range slices.Backward(calls) {
-		alert := &presence.Alert{Kind: presence.SOSAlert, User: call.User, On: true, TS: max(call.Since, call.Pressed)}
+		alert := &model.Alert{Kind: model.SOSAlert, User: call.User, On: true, TS: max(call.Since, call.Pressed)}
 		ttl := sosQueue.lifetime - time.Duration(s.now()-alert.TS)*time.Millisecond
 		switch caller, err := s.store.User(within, call.User); {
 		case err != nil:

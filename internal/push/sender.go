@@ -38,7 +38,7 @@ const (
 	expireBatch = 500 // messages per transaction
 
 	// Limits on the concurrent requests of one sender. A subscription has at most one, so a
-	// user has at most presence.MaxPushSubscriptions.
+	// user has at most model.MaxPushSubscriptions.
 	slots        = 256
 	serviceSlots = 64
 	retrySlots   = slots / 2 // a retry starts only while fewer requests are running

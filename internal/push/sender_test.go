@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pushtest"
 	"github.com/kith-nearby/kith/presence"
@@ -21,39 +22,39 @@ func status(code int) pushtest.Answer { return pushtest.Answer{Status: code} }
 func TestP5_Payloads(t *testing.T) {
 	f := newFixture(t)
 	b := f.browser(f.remote, f.ann)
-	sends := func(a presence.Alert, payload string) {
+	sends := func(a model.Alert, payload string) {
 		t.Helper()
 		want := pushtest.Message{Payload: payload, Length: bodyLength, TTL: time.Hour, Urgency: "high", Contact: "mailto:ops@example.com"}
-		if a.Kind == presence.SOSAlert {
+		if a.Kind == model.SOSAlert {
 			want.TTL = 24 * time.Hour
 		}
 		a.TS = 7
 		f.enqueue(f.ann, a)
 		require.Equal(t, want, b.Next())
 	}
-	sends(presence.Alert{Kind: presence.SOSAlert, On: true}, `{"type":"sos","user":"bob","ts":7,"on":true}`)
-	sends(presence.Alert{Kind: presence.SOSAlert}, `{"type":"sos","user":"bob","ts":7,"on":false}`)
-	sends(presence.Alert{Kind: presence.NearAlert, On: true}, `{"type":"near","user":"bob","ts":7}`)
-	sends(presence.Alert{Kind: presence.SilentAlert}, `{"type":"silent","user":"bob","ts":7}`)
-	sends(presence.Alert{Kind: presence.BatteryAlert}, `{"type":"battery","user":"bob","ts":7}`)
+	sends(model.Alert{Kind: model.SOSAlert, On: true}, `{"type":"sos","user":"bob","ts":7,"on":true}`)
+	sends(model.Alert{Kind: model.SOSAlert}, `{"type":"sos","user":"bob","ts":7,"on":false}`)
+	sends(model.Alert{Kind: model.NearAlert, On: true}, `{"type":"near","user":"bob","ts":7}`)
+	sends(model.Alert{Kind: model.SilentAlert}, `{"type":"silent","user":"bob","ts":7}`)
+	sends(model.Alert{Kind: model.BatteryAlert}, `{"type":"battery","user":"bob","ts":7}`)
 	_, placed := f.sql.ExecContext(t.Context(), `INSERT INTO geofence (user, id, name, lat, lng, radius, created, rev, side, ts, shares)
 		VALUES (?, 'h', 'Home', 0, 0, 50, 1, 1, 1, 1, 0)`, int64(f.bob))
 	require.NoError(t, placed)
-	sends(presence.Alert{Kind: presence.PlaceAlert, Place: "h", Name: "Home"}, `{"type":"place","user":"bob","ts":7,"place":"h","name":"Home","event":"left"}`)
-	_, err := f.db.SetCard(t.Context(), f.bob, presence.CardChange{Name: new("Bob")})
+	sends(model.Alert{Kind: model.PlaceAlert, Place: "h", Name: "Home"}, `{"type":"place","user":"bob","ts":7,"place":"h","name":"Home","event":"left"}`)
+	_, err := f.db.SetCard(t.Context(), f.bob, model.CardChange{Name: new("Bob")})
 	require.NoError(t, err)
-	sends(presence.Alert{Kind: presence.PlaceAlert, On: true, Place: "h", Name: "Café"},
+	sends(model.Alert{Kind: model.PlaceAlert, On: true, Place: "h", Name: "Café"},
 		`{"type":"place","user":"bob","user_name":"Bob","ts":7,"place":"h","name":"Café","event":"arrived"}`)
 }
 
 func TestP5_TheLongestPayloadFits(t *testing.T) {
 	f := newFixture(t)
-	b, name := f.remote.NewBrowser(), strings.Repeat("<", presence.MaxName) // JSON escapes it in 6 bytes
+	b, name := f.remote.NewBrowser(), strings.Repeat("<", model.MaxName) // JSON escapes it in 6 bytes
 	s := newSender(f.Service, ordinaryQueue)
 	defer s.client.CloseIdleConnections()
-	r := s.send(t.Context(), &store.PushMessage{To: store.PushSubscription{PushSubscription: b.Subscription}, UserName: name, Alert: &presence.Alert{
-		Kind: presence.PlaceAlert, On: true, TS: f.now(), Name: name,
-		User: presence.PublicID(strings.Repeat("u", presence.MaxPublicID)), Place: presence.PlaceID(strings.Repeat("p", presence.MaxIDLength)),
+	r := s.send(t.Context(), &store.PushMessage{To: store.PushSubscription{PushSubscription: b.Subscription}, UserName: name, Alert: &model.Alert{
+		Kind: model.PlaceAlert, On: true, TS: f.now(), Name: name,
+		User: presence.PublicID(strings.Repeat("u", presence.MaxPublicID)), Place: model.PlaceID(strings.Repeat("p", presence.MaxIDLength)),
 	}}, time.Hour)
 	require.Equal(t, accepted, r.result)
 	require.Equal(t, bodyLength, b.Next().Length)
@@ -211,26 +212,26 @@ func TestP3_HangingEndpointsDelayNoOthers(t *testing.T) {
 	var stuck []*pushtest.Browser
 	hangs := func(name presence.PublicID, at *pushtest.Service) {
 		user := f.friend(name)
-		for range presence.MaxPushSubscriptions {
+		for range model.MaxPushSubscriptions {
 			stuck = append(stuck, f.browser(at, user, hang))
 		}
 		f.enqueue(user, sos(1))
 	}
 	hangs("cy", f.remote)
 	dead := pushtest.Start(t, f.PublicKey())
-	for i := range serviceSlots/presence.MaxPushSubscriptions + 1 {
+	for i := range serviceSlots/model.MaxPushSubscriptions + 1 {
 		hangs(presence.PublicID(fmt.Sprint("user", i)), dead)
 	}
 	b := f.browser(f.remote, f.ann)
 	f.enqueue(f.ann, sos(2))
 	f.receives(b, 2)
 	require.Zero(t, f.counted(retried), "it did not wait for a timeout")
-	for _, b := range stuck[:presence.MaxPushSubscriptions] {
+	for _, b := range stuck[:model.MaxPushSubscriptions] {
 		f.receives(b, 1)
 	}
 	f.Close()
 	var requests int
-	for _, b := range stuck[presence.MaxPushSubscriptions:] {
+	for _, b := range stuck[model.MaxPushSubscriptions:] {
 		requests += b.Unread()
 	}
 	require.LessOrEqual(t, requests, serviceSlots)
@@ -262,16 +263,16 @@ func TestP10_AnActiveSOSIsTheLastMessageToSafari(t *testing.T) {
 	safari := f.browser(f.remote, f.ann)
 	_, err := f.sql.ExecContext(t.Context(), "UPDATE push_subscription SET service = 'web.push.apple.com'") // its endpoint stays local
 	require.NoError(t, err)
-	_, err = f.db.SetCard(t.Context(), f.bob, presence.CardChange{Name: new("Bob")})
+	_, err = f.db.SetCard(t.Context(), f.bob, model.CardChange{Name: new("Bob")})
 	require.NoError(t, err)
 	other, since := f.browser(f.remote, f.ann), f.now()
 	for _, user := range []presence.UserID{f.bob, f.ann} {
-		_, err = f.db.SetSOS(t.Context(), &presence.Observation{User: user, On: true}, store.AlertRules{Now: since, Push: true})
+		_, err = f.db.SetSOS(t.Context(), &model.Observation{User: user, On: true}, store.AlertRules{Now: since, Push: true})
 		require.NoError(t, err)
 	}
 	call := safari.Next()
 	f.receives(other, since)
-	for i, a := range []presence.Alert{near(1), {Kind: presence.SOSAlert, TS: 2}} { // the end of another SOS
+	for i, a := range []model.Alert{near(1), {Kind: model.SOSAlert, TS: 2}} { // the end of another SOS
 		f.enqueue(f.ann, a)
 		f.await(accepted, 4+2*i)
 		require.Equal(t, []int{2, 1}, []int{safari.Unread(), other.Unread()})

@@ -18,6 +18,7 @@ import (
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/webhook"
 	"github.com/kith-nearby/kith/internal/work/dbclock"
@@ -54,7 +55,7 @@ type Store interface {
 	store.Push
 	store.PushClaims
 	store.PushTests
-	ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]presence.Alert, error)
+	ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]model.Alert, error)
 	User(ctx context.Context, public presence.PublicID) (store.User, error)
 	HasNtfyTopics(ctx context.Context) (bool, error)
 	PushSubscriptions(ctx context.Context, user presence.UserID) ([]notify.ListedSubscription, error)
@@ -110,7 +111,7 @@ func (s *Service) Port() ports.Push {
 func (s *Service) PublicKey() string { return s.publicKey }
 
 // Subscribe implements ports.Push.
-func (s *Service) Subscribe(ctx context.Context, user presence.UserID, sub presence.PushSubscription) (string, error) {
+func (s *Service) Subscribe(ctx context.Context, user presence.UserID, sub model.PushSubscription) (string, error) {
 	host, err := checkEndpoint(sub.Endpoint, s.cfg.Private)
 	if err != nil {
 		return "", err

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestSubscribe(t *testing.T) {
@@ -29,13 +29,13 @@ func TestSubscribe(t *testing.T) {
 	require.NoError(t, f.Unsubscribe(ctx, f.ann, id))
 
 	for _, endpoint := range []string{"", "/path", "ws" + good.Endpoint[4:], good.Endpoint + "\x00", good.Endpoint + strings.Repeat("a", maxEndpoint)} {
-		_, err := f.Subscribe(ctx, f.ann, presence.PushSubscription{Endpoint: endpoint, P256DH: good.P256DH, Auth: good.Auth})
+		_, err := f.Subscribe(ctx, f.ann, model.PushSubscription{Endpoint: endpoint, P256DH: good.P256DH, Auth: good.Auth})
 		require.ErrorIs(t, err, ports.ErrPushEndpoint)
 		require.NotContains(t, err.Error(), "127.0.0.1", "P7")
 	}
 	offCurve := encode(append([]byte{4}, make([]byte, 64)...))
 	for _, keys := range [][2]string{{"", good.Auth}, {offCurve, good.Auth}, {good.P256DH + "!", good.Auth}, {good.P256DH, ""}, {good.P256DH, good.Auth + "AA"}} {
-		_, err := f.Subscribe(ctx, f.ann, presence.PushSubscription{Endpoint: good.Endpoint, P256DH: keys[0], Auth: keys[1]})
+		_, err := f.Subscribe(ctx, f.ann, model.PushSubscription{Endpoint: good.Endpoint, P256DH: keys[0], Auth: keys[1]})
 		require.ErrorIs(t, err, ports.ErrPushKeys)
 	}
 	require.Zero(t, f.number("SELECT count(*) FROM push_subscription"))

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -52,9 +53,9 @@ func ParseCode(s string) (Code, bool) {
 type Token string
 
 // Instance is whose term it is; false if the lease holds something else.
-func (t Token) Instance() (presence.Instance, bool) {
+func (t Token) Instance() (model.Instance, bool) {
 	name, _, ok := strings.Cut(string(t), ":")
-	i, err := presence.ParseInstance(name)
+	i, err := model.ParseInstance(name)
 	return i, ok && err == nil
 }
 
@@ -136,7 +137,7 @@ type (
 	List struct{}
 	// Votes reads what these instances have published of gossip, at most
 	// MaxInstances. Reply: Voted.
-	Votes struct{ Of []presence.Instance }
+	Votes struct{ Of []model.Instance }
 	// Sweep reads a part of all keys of rooms and instances. Reply: Swept.
 	Sweep struct{ From Cursor }
 	// LookRooms reads the stamps of at most MaxPage rooms. Reply: Stamps.
@@ -150,13 +151,13 @@ type (
 	// peers. Reply: Page, with the stamp of the index, and what the rows have under
 	// it a moment later.
 	ScanIndex struct {
-		Instance presence.Instance
+		Instance model.Instance
 		Peers    bool
 		From     Cursor
 	}
 	// Buried says which of at most MaxPage instances have a tombstone. Reply:
 	// Tombstones.
-	Buried struct{ Instances []presence.Instance }
+	Buried struct{ Instances []model.Instance }
 )
 
 // Commands of the reaper that change something. Each compares Token with the
@@ -169,7 +170,7 @@ type (
 	// Superseded and the registry has no later epoch.
 	Claim struct {
 		Token      Token
-		Instance   presence.Instance
+		Instance   model.Instance
 		Expect     State // Absent, Live, Draining or Gone
 		Seq        uint64
 		Beat       presence.Millis // Expect Absent: Row.Beat of its heartbeat entry; 0 = it has none
@@ -186,7 +187,7 @@ type (
 	// Reply: Codes, one for each, or fewer and NotLeader the last.
 	Reap struct {
 		Token    Token
-		Instance presence.Instance
+		Instance model.Instance
 		Items    []Item
 		Age      presence.Millis
 	}
@@ -195,7 +196,7 @@ type (
 	// Reply: Codes as of Reap; OK = it agreed, Changed = it did not.
 	Mend struct {
 		Token    Token
-		Instance presence.Instance
+		Instance model.Instance
 		Items    []Item
 	}
 	// Finish removes the last of a claimed instance: heartbeat, what it published,
@@ -204,7 +205,7 @@ type (
 	// Reply: Done.
 	Finish struct {
 		Token    Token
-		Instance presence.Instance
+		Instance model.Instance
 	}
 	// Bury drops at most MaxPage tombstones from before TIME - Age. Reply: Done.
 	Bury struct {
@@ -239,7 +240,7 @@ type (
 // Item is an index entry: a room, or a peer of a room.
 type Item struct {
 	Room presence.RoomID
-	Peer presence.PeerID // "" = the room itself
+	Peer model.PeerID // "" = the room itself
 }
 
 func (Register) command()   {}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // Boot is a random id of one incarnation, 16 hex digits. It tells two processes apart
@@ -13,7 +13,7 @@ type Boot string
 
 // Life is one incarnation of a node.
 type Life struct {
-	presence.Instance
+	model.Instance
 	Boot Boot
 }
 

@@ -1,6 +1,9 @@
 package registry
 
-import "github.com/kith-nearby/kith/presence"
+import (
+	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/presence"
+)
 
 // Done answers a command that changes one thing.
 type Done struct {
@@ -18,7 +21,7 @@ type Done struct {
 // Row is an instance with a heartbeat entry. If the registry has another epoch
 // of that name, or none, State is Absent, and Latest says which.
 type Row struct {
-	presence.Instance
+	model.Instance
 	Beat      presence.Millis // of the last beat, by Redis TIME
 	Boot      Boot
 	State     State
@@ -41,7 +44,7 @@ type Voted struct{ Votes []Vote }
 
 // Vote is what one instance's gossip shows.
 type Vote struct {
-	By   presence.Instance
+	By   model.Instance
 	Seen []Seen
 }
 
@@ -51,16 +54,16 @@ type Swept struct {
 	Now     presence.Millis
 	Next    Cursor // "" = that was all
 	Rooms   []presence.RoomID
-	Names   []string            // of the registry
-	Rows    []Row               // what the registry has under Names, in that order; Beat 0 = no heartbeat entry
-	Indexes []presence.Instance // that have an index set
+	Names   []string         // of the registry
+	Rows    []Row            // what the registry has under Names, in that order; Beat 0 = no heartbeat entry
+	Indexes []model.Instance // that have an index set
 }
 
 // Stamp is the owner of a room; zero = it has none.
 type Stamp struct {
 	Room     presence.RoomID
 	Exists   bool
-	Owner    presence.Instance
+	Owner    model.Instance
 	Peers    int
 	Released presence.Millis // since when it has no owner; 0 = it has one
 }
@@ -78,7 +81,7 @@ type Page struct {
 // for an entry of an index, whose index it is.
 type Stamped struct {
 	Item
-	Owner presence.Instance
+	Owner model.Instance
 	// Mark says which of the owner's it is to a command that gives it up: of a room,
 	// the epoch of the tenure, of a peer, the Version. 0 = the owner has no such row.
 	Mark uint64

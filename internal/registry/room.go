@@ -1,6 +1,9 @@
 package registry
 
-import "github.com/kith-nearby/kith/presence"
+import (
+	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/presence"
+)
 
 // Commands about rooms. Those of an owner are Denied and Missing as Beat is: a
 // dead owner writes nothing. A room that is not there is not owned. All times are
@@ -42,8 +45,8 @@ type (
 		Life
 		Room    presence.RoomID
 		Epoch   uint64 // of the room, as it was last pinned or read
-		Peer    presence.PeerID
-		Guest   presence.GuestID
+		Peer    model.PeerID
+		Guest   model.GuestID
 		Version uint64
 		Data    []byte
 	}
@@ -53,7 +56,7 @@ type (
 	DeletePeer struct {
 		Life
 		Room    presence.RoomID
-		Peer    presence.PeerID
+		Peer    model.PeerID
 		Version uint64
 	}
 	// ReadRoom reads a room. Hidden: its owner has a tombstone, is superseded, has no
@@ -68,7 +71,7 @@ type (
 type Pinned struct {
 	Code    Code
 	Now     presence.Millis
-	Owner   presence.Instance
+	Owner   model.Instance
 	Address Addresses // of the owner
 	Epoch   uint64    // of the owner's tenure
 }
@@ -77,9 +80,9 @@ type Pinned struct {
 type RoomRow struct {
 	Exists  bool
 	Hidden  bool
-	Owner   presence.Instance // zero = none
-	Address Addresses         // of the owner
-	Epoch   uint64            // of the last tenure
+	Owner   model.Instance // zero = none
+	Address Addresses      // of the owner
+	Epoch   uint64         // of the last tenure
 	Peers   int
 	Meta    []byte
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -13,7 +14,7 @@ var ErrSuspended = errors.New("store: the user is suspended")
 // Lockout is a user's access after a suspension or a disconnect.
 type Lockout struct {
 	User   presence.UserID
-	Access presence.Access
+	Access model.Access
 }
 
 // ListedUser is a user with the time of the last report that was written; 0 = none.
@@ -34,7 +35,7 @@ type Administration interface {
 	// RevokeAll raises Access.NotBefore, and deletes the user's keys, unused invites, follow links and push
 	// subscriptions. The key or token with the hash spare, unless that is nil, stays valid. It returns the
 	// names of the deleted keys, in order.
-	RevokeAll(ctx context.Context, id presence.UserID, notBefore presence.Millis, spare *Secret) (Lockout, []presence.DeviceID, error)
+	RevokeAll(ctx context.Context, id presence.UserID, notBefore presence.Millis, spare *Secret) (Lockout, []model.DeviceID, error)
 	// Lockouts returns the access of those users who have ever been locked out.
 	Lockouts(ctx context.Context, ids []presence.UserID) ([]Lockout, error)
 }

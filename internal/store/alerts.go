@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -10,15 +11,15 @@ import (
 // state and queues the alerts for sockets (in the change log), webhooks and Web Push.
 type Alerts interface {
 	// Watchlist returns what a user's actor must watch. ErrNotFound.
-	Watchlist(ctx context.Context, user presence.UserID) (*presence.Watchlist, error)
+	Watchlist(ctx context.Context, user presence.UserID) (*model.Watchlist, error)
 	// Observe takes observations in order. It skips repeats, and those of users or places that
 	// no longer exist.
-	Observe(ctx context.Context, all []*presence.Observation, rules AlertRules) error
+	Observe(ctx context.Context, all []*model.Observation, rules AlertRules) error
 	// SetSOS starts or ends the SOS of o.User, and returns with how many friends that user shares.
-	// Starting one that is on notifies them again, at most once in presence.SOSRepeat.
-	SetSOS(ctx context.Context, o *presence.Observation, rules AlertRules) (friends int, err error)
+	// Starting one that is on notifies them again, at most once in model.SOSRepeat.
+	SetSOS(ctx context.Context, o *model.Observation, rules AlertRules) (friends int, err error)
 	// ActiveSOS returns the viewer's own SOS, and those of friends who share with the viewer.
-	ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]presence.Alert, error)
+	ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]model.Alert, error)
 	// SOSAudience returns the users whose SOS is on, and their friends, in order.
 	SOSAudience(ctx context.Context) ([]presence.UserID, error)
 }
@@ -29,7 +30,7 @@ type SOSCalls interface {
 	SOSRecipients(ctx context.Context, user presence.UserID, now presence.Millis) ([]SOSRecipient, error)
 	// MarkSOSSeen returns ErrNotFound unless the viewer was told of an SOS that is on.
 	MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID, rules AlertRules) error
-	// RemindOfSOS queues a notification for some of the senders who are due one; see presence.SOSReminder.
+	// RemindOfSOS queues a notification for some of the senders who are due one; see model.SOSReminder.
 	RemindOfSOS(ctx context.Context, now presence.Millis) error
 }
 
@@ -53,34 +54,34 @@ type AlertRules struct {
 
 // Alerted is an alert for the connections of some users.
 type Alerted struct {
-	Alert presence.Alert
+	Alert model.Alert
 	To    []presence.UserID
 }
 
 // Geofences keeps users' places.
 type Geofences interface {
 	// PutGeofence stores a place. If its circle is new, it begins on the side of start. ErrTooMany.
-	PutGeofence(ctx context.Context, user presence.UserID, g presence.Geofence, start *presence.Fence, now presence.Millis) (stored presence.OwnPlace, created bool, err error)
+	PutGeofence(ctx context.Context, user presence.UserID, g model.Geofence, start *model.Fence, now presence.Millis) (stored model.OwnPlace, created bool, err error)
 	// Geofences returns a user's places, ordered by id.
-	Geofences(ctx context.Context, user presence.UserID) ([]presence.OwnPlace, error)
+	Geofences(ctx context.Context, user presence.UserID) ([]model.OwnPlace, error)
 	// DeleteGeofence returns ErrNotFound if there is none.
-	DeleteGeofence(ctx context.Context, user presence.UserID, id presence.PlaceID) error
+	DeleteGeofence(ctx context.Context, user presence.UserID, id model.PlaceID) error
 	// TakeCrossings returns the last arrival and departure at each place of which the viewer
 	// was told after since, unless it has returned them for this device before.
 	// It omits suspended friends, and those who have not shared exactly ever since.
-	TakeCrossings(ctx context.Context, viewer presence.UserID, device presence.DeviceID, since presence.Millis) ([]presence.PlaceTransition, error)
+	TakeCrossings(ctx context.Context, viewer presence.UserID, device model.DeviceID, since presence.Millis) ([]model.PlaceTransition, error)
 }
 
 // PlaceOffers keeps the places that users offer to friends. An offer ends with its circle and with the friendship.
 type PlaceOffers interface {
 	// SetOffer makes or withdraws an offer. It is idempotent. ErrNotFound if there is no such place or friend.
-	SetOffer(ctx context.Context, sender presence.UserID, place presence.PlaceID, to presence.PublicID, on bool) error
-	// Offers returns at most presence.MaxOffers of those made to the user.
-	Offers(ctx context.Context, user presence.UserID) ([]presence.PlaceOffer, error)
+	SetOffer(ctx context.Context, sender presence.UserID, place model.PlaceID, to presence.PublicID, on bool) error
+	// Offers returns at most model.MaxOffers of those made to the user.
+	Offers(ctx context.Context, user presence.UserID) ([]model.PlaceOffer, error)
 	// AcceptOffer is PutGeofence of a copy with the offer's id. start must not block. ErrNotFound, ErrTooMany.
-	AcceptOffer(ctx context.Context, user presence.UserID, id presence.PlaceID, start func(presence.Geofence) *presence.Fence, now presence.Millis) (presence.OwnPlace, error)
+	AcceptOffer(ctx context.Context, user presence.UserID, id model.PlaceID, start func(model.Geofence) *model.Fence, now presence.Millis) (model.OwnPlace, error)
 	// DeclineOffer returns ErrNotFound if there is none.
-	DeclineOffer(ctx context.Context, user presence.UserID, id presence.PlaceID) error
+	DeclineOffer(ctx context.Context, user presence.UserID, id model.PlaceID) error
 }
 
 // PendingCrossings ends the waits for arrivals and departures that have outlasted their session.
@@ -101,16 +102,16 @@ type FriendPlaces interface {
 // Visit is a friend at a place. The viewer must not be shown the circle.
 type Visit struct {
 	User presence.PublicID
-	presence.Geofence
+	model.Geofence
 	Since presence.Millis // 0 = the viewer was not told of the arrival, or not shown the whole stay
 }
 
 // AlertChoices keeps which push notifications users want. A choice ends with the friendship.
 type AlertChoices interface {
 	// Choose returns ErrNotFound if choice.Friend is no friend of the user.
-	Choose(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error
+	Choose(ctx context.Context, user presence.UserID, choice model.AlertChoice) error
 	// Choices returns a user's choices, ordered by friend.
-	Choices(ctx context.Context, user presence.UserID) ([]presence.AlertChoice, error)
+	Choices(ctx context.Context, user presence.UserID) ([]model.AlertChoice, error)
 	// DueSilences returns at most limit checks whose time has come.
 	DueSilences(ctx context.Context, now presence.Millis, limit int) ([]Silence, error)
 	// SettleSilences stores the checks, and queues a notification for each that has Notify set.
@@ -120,9 +121,9 @@ type AlertChoices interface {
 // AlertDefaults keeps the choice that a user has made for all friends.
 type AlertDefaults interface {
 	// ChooseForAll replaces the choices for all friends. Later friends get it too, unless they are imported.
-	ChooseForAll(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error
+	ChooseForAll(ctx context.Context, user presence.UserID, choice model.AlertChoice) error
 	// DefaultChoice returns the last choice of ChooseForAll, or ErrNotFound.
-	DefaultChoice(ctx context.Context, user presence.UserID) (presence.AlertChoice, error)
+	DefaultChoice(ctx context.Context, user presence.UserID) (model.AlertChoice, error)
 }
 
 // Silence is the check whether a friend has fallen silent, as far as Viewer may know.

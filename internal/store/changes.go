@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -54,16 +55,16 @@ type Change struct {
 	StrangersOff presence.UserID `cbor:",omitempty"`
 	Unsuspended  presence.UserID `cbor:"-"` // is not logged
 
-	Room       *presence.Room   `cbor:",omitempty"` // after the change
-	RoomClosed presence.RoomKey `cbor:",omitempty"`
-	Enrolled   presence.UserID  `cbor:",omitempty"` // owns a new room without being present
-	Joined     presence.UserID  `cbor:",omitempty"` // has joined or created a room
-	Linked     *presence.Stay   `cbor:",omitempty"` // of the sharer in a new follow link
-	Departure  *Departure       `cbor:",omitempty"`
-	Banned     *Ban             `cbor:",omitempty"`
-	Hiding     *Hiding          `cbor:",omitempty"`
-	Lifted     *Lifted          `cbor:",omitempty"`
-	Withdrawal *Withdrawal      `cbor:",omitempty"`
+	Room       *model.Room     `cbor:",omitempty"` // after the change
+	RoomClosed model.RoomKey   `cbor:",omitempty"`
+	Enrolled   presence.UserID `cbor:",omitempty"` // owns a new room without being present
+	Joined     presence.UserID `cbor:",omitempty"` // has joined or created a room
+	Linked     *model.Stay     `cbor:",omitempty"` // of the sharer in a new follow link
+	Departure  *Departure      `cbor:",omitempty"`
+	Banned     *Ban            `cbor:",omitempty"`
+	Hiding     *Hiding         `cbor:",omitempty"`
+	Lifted     *Lifted         `cbor:",omitempty"`
+	Withdrawal *Withdrawal     `cbor:",omitempty"`
 
 	Watchlist presence.UserID `cbor:",omitempty"` // has changed
 	Alerted   *Alerted        `cbor:",omitempty"`
@@ -101,9 +102,9 @@ type PairChange struct {
 	A, B    UserRef
 	Outcome Outcome
 
-	Greeting *presence.Greeting `cbor:",omitempty"` // of Greet
-	Greeter  *presence.Greeting `cbor:",omitempty"` // set if A knows B only by the alias of a greeting
-	Via      presence.PublicID  `cbor:",omitempty"` // of a Request that follows an introduction by this user
+	Greeting *model.Greeting   `cbor:",omitempty"` // of Greet
+	Greeter  *model.Greeting   `cbor:",omitempty"` // set if A knows B only by the alias of a greeting
+	Via      presence.PublicID `cbor:",omitempty"` // of a Request that follows an introduction by this user
 
 	GreetingIDs GreetingIDs `cbor:",omitzero"`
 }
@@ -119,13 +120,13 @@ type GreetingIDs struct {
 type ShareChange struct {
 	User   presence.UserID
 	Friend UserRef
-	Share  presence.Share
+	Share  model.Share
 	Rev    uint64
 }
 
 // CardChange is a new name or colour.
 type CardChange struct {
-	Change presence.CardChange
+	Change model.CardChange
 	Shown  Shown
 }
 
@@ -140,7 +141,7 @@ type ImportedPair [2]UserRef
 
 // Departure is the end of a user's membership of a room.
 type Departure struct {
-	Room   presence.RoomKey
+	Room   model.RoomKey
 	User   presence.UserID
 	Visit  uint64
 	Kicked bool
@@ -148,13 +149,13 @@ type Departure struct {
 
 // Ban is a kick, which removes the messages of User. It follows the Departure, unless User had left.
 type Ban struct {
-	Room presence.RoomKey
+	Room model.RoomKey
 	User presence.PublicID
 }
 
 // Hiding sets whether a user's position is shown in a room.
 type Hiding struct {
-	Room   presence.RoomKey
+	Room   model.RoomKey
 	User   presence.UserID
 	Hidden bool
 }
@@ -162,12 +163,12 @@ type Hiding struct {
 // Lifted is the end of a restriction of a user.
 type Lifted struct {
 	User presence.UserID
-	Lift presence.Lift
+	Lift model.Lift
 }
 
 // Withdrawal follows a change that may affect who sees the user's stored position in these rooms.
 type Withdrawal struct {
 	User  presence.UserID
-	Rooms []presence.RoomKey
+	Rooms []model.RoomKey
 	Rev   uint64
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -27,7 +28,7 @@ const SessionStep = 1_000_000
 type SessionNumbers interface {
 	// NextSession stores and returns the greater of atLeast and the previous result plus
 	// SessionStep. user may be a guest. ErrNotFound.
-	NextSession(ctx context.Context, user presence.UserID, atLeast presence.Session) (presence.Session, error)
+	NextSession(ctx context.Context, user presence.UserID, atLeast model.Session) (model.Session, error)
 }
 
 // SessionReader tells a node which of its users have had a later session elsewhere.
@@ -39,7 +40,7 @@ type SessionReader interface {
 // LastSession is the latest session of a user on any node; 0 = there has been none.
 type LastSession struct {
 	User    presence.UserID
-	Session presence.Session
+	Session model.Session
 }
 
 // ShareExpiry replaces an expired share with the mode that follows it. The check and the
@@ -48,7 +49,7 @@ type ShareExpiry interface {
 	// ExpireAll expires how id shares with everyone, if it is due at now. ErrNotFound.
 	ExpireAll(ctx context.Context, id presence.UserID, now presence.Millis) (u User, expired bool, err error)
 	// ExpireShare expires how id shares with friend, if it is due at now. ErrNotFound.
-	ExpireShare(ctx context.Context, id, friend presence.UserID, now presence.Millis) (f presence.Friendship, expired bool, err error)
+	ExpireShare(ctx context.Context, id, friend presence.UserID, now presence.Millis) (f model.Friendship, expired bool, err error)
 }
 
 // Subscriptions replaces Events.Subscribe for nodes that share a database, whose

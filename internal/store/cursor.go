@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"math"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -13,7 +14,7 @@ import (
 // that the page before ended with, in the order of history. It holds no position.
 type Cursor struct {
 	TS     presence.Millis
-	Device presence.DeviceID
+	Device model.DeviceID
 	Seq    uint64
 	Stamp  presence.Millis
 }
@@ -63,7 +64,7 @@ func ParseCursor(text string, q *HistoryQuery) (Cursor, error) {
 		return Cursor{}, ErrCursor
 	}
 	return Cursor{
-		TS: presence.Millis(ts), Seq: seq, Stamp: presence.Millis(ts + after), Device: presence.DeviceID(rest[n:]),
+		TS: presence.Millis(ts), Seq: seq, Stamp: presence.Millis(ts + after), Device: model.DeviceID(rest[n:]),
 	}, nil
 }
 

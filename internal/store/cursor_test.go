@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 func FuzzParseCursor(f *testing.F) {
@@ -28,7 +28,7 @@ func FuzzParseCursor(f *testing.F) {
 
 func TestCursorRoundTrip(t *testing.T) {
 	q := &HistoryQuery{User: 7}
-	for _, c := range []Cursor{{}, {TS: 4, Seq: 2, Device: "d", Stamp: -1 << 63}, {TS: -5, Seq: 1<<64 - 1, Device: "a\"b"}, {TS: 1 << 62, Device: presence.DeviceID("x")}} {
+	for _, c := range []Cursor{{}, {TS: 4, Seq: 2, Device: "d", Stamp: -1 << 63}, {TS: -5, Seq: 1<<64 - 1, Device: "a\"b"}, {TS: 1 << 62, Device: model.DeviceID("x")}} {
 		got, err := ParseCursor(c.Encode(q), q)
 		require.NoError(t, err)
 		require.Equal(t, c, got)

@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -38,9 +39,9 @@ const (
 const MaxFriendshipEvents = 1_000_000
 
 // AlertEventOf returns the member that an SOS, arrival or departure belongs to.
-func AlertEventOf(a *presence.Alert) AlertEvents {
+func AlertEventOf(a *model.Alert) AlertEvents {
 	switch {
-	case a.Kind == presence.SOSAlert:
+	case a.Kind == model.SOSAlert:
 		return SOSEvents
 	case a.On:
 		return ArrivalEvents
@@ -50,7 +51,7 @@ func AlertEventOf(a *presence.Alert) AlertEvents {
 
 // Event is a transition that a webhook has not taken yet.
 type Event struct {
-	Of           presence.Transition
+	Of           model.Transition
 	User, Friend presence.PublicID // those of Of, also once they are erased
 	Number       int64
 	Message      string          // names the event to the webhook, however often it is sent
@@ -59,7 +60,7 @@ type Event struct {
 	Due          presence.Millis // 0 = it is of an SOS, and is sent even during a pause
 	// Alert is set instead of Friend for an SOS, arrival or departure. N then rises with gaps,
 	// and Of.Friend only names the sequence in which the event is sent.
-	Alert *presence.Alert
+	Alert *model.Alert
 	// Friendship is FriendshipStarts or FriendshipEnds if User has started or ended a friendship
 	// with Friend. N then rises with gaps, and the ids in Of are in ascending order.
 	Friendship AlertEvents
@@ -74,7 +75,7 @@ type Event struct {
 type Near struct {
 	User    presence.UserID
 	Friends []presence.UserID // in order
-	Session presence.Session  // the latest that published one of them
+	Session model.Session     // the latest that published one of them
 }
 
 // Events keeps what webhooks were told of each pair, and the events that wait for them.
@@ -87,7 +88,7 @@ type Events interface {
 	// Publish takes transitions in order. Each that is news makes an event for every
 	// webhook that wants it. While more than most wait for one, a new event takes the
 	// place of all that it has of the pair. Those of users who do not exist are skipped.
-	Publish(ctx context.Context, all []*presence.Transition, most int) (events int, err error)
+	Publish(ctx context.Context, all []*model.Transition, most int) (events int, err error)
 	// Waiting returns the events of a webhook that are due first, and how many wait in
 	// all. Of each pair it has the first; the next one comes when that is settled.
 	// Up to limit notifications of an SOS, and as many events of an active one, precede the

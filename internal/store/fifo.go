@@ -3,6 +3,7 @@ package store
 import (
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -16,13 +17,13 @@ type fifo struct {
 }
 
 type queued struct {
-	batch *presence.Batch
+	batch *model.Batch
 	since time.Time
 }
 
 // weight is what a batch counts in the queue: a batch without fixes takes
 // memory as well.
-func weight(b *presence.Batch) int { return max(1, len(b.Fixes)) }
+func weight(b *model.Batch) int { return max(1, len(b.Fixes)) }
 
 func (f *fifo) push(q queued, rows int) {
 	f.items = append(f.items, q)
@@ -57,8 +58,8 @@ func (f *fifo) through(user presence.UserID) int {
 
 // head returns the batches at the front that have at most most rows together,
 // and the first in any case.
-func (f *fifo) head(most int) []*presence.Batch {
-	var group []*presence.Batch
+func (f *fifo) head(most int) []*model.Batch {
+	var group []*model.Batch
 	rows := 0
 	for _, q := range f.items[f.gone:] {
 		if rows += weight(q.batch); rows > most && len(group) > 0 {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -81,7 +82,7 @@ type Greetings interface {
 	// AcceptGreeting accepts the friend request of a received greeting, and delivers text unless it is empty.
 	AcceptGreeting(ctx context.Context, e Encounter, text string) (Change, error)
 	// Greeted returns the greeting that a user has received from another, or ErrNotFound.
-	Greeted(ctx context.Context, id presence.UserID, from presence.PublicID) (presence.UserID, presence.Greeting, error)
+	Greeted(ctx context.Context, id presence.UserID, from presence.PublicID) (presence.UserID, model.Greeting, error)
 	// BlockStranger blocks Other, and lists the block under name. It stores and queues report, unless that is
 	// nil or the entry has been reported. Past the daily limit of reports, it stores only the block, and returns
 	// its Change with an error.
@@ -95,7 +96,7 @@ type Greetings interface {
 	ReportBlock(ctx context.Context, e Encounter, report StrangerEvent) error
 	// StrangerProfiles returns the recent aliases and cards of Other, oldest first, and when User
 	// last looked at strangers and blocked Other.
-	StrangerProfiles(ctx context.Context, e Encounter) (all []presence.Meeting, looked, blocked presence.Millis, err error)
+	StrangerProfiles(ctx context.Context, e Encounter) (all []model.Meeting, looked, blocked presence.Millis, err error)
 	// SharedMatches returns the friends who are the user's matches, and with whom the user shares.
 	SharedMatches(ctx context.Context, user presence.UserID) ([]presence.PublicID, error)
 }

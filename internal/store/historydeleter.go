@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -18,5 +19,5 @@ type HistoryDeleter interface {
 // DeviceHistoryDeleter deletes the history of one device.
 type DeviceHistoryDeleter interface {
 	// DeleteDeviceHistory is DeleteHistory for the rows whose device equals device.
-	DeleteDeviceHistory(ctx context.Context, user presence.UserID, device presence.DeviceID, from, to presence.Millis) error
+	DeleteDeviceHistory(ctx context.Context, user presence.UserID, device model.DeviceID, from, to presence.Millis) error
 }

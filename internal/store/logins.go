@@ -3,17 +3,18 @@ package store
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Login is what a user's actor reads when it starts.
 type Login struct {
 	Reading
-	Places  []presence.Place
-	Meeting presence.Meeting
+	Places  []model.Place
+	Meeting model.Meeting
 	Lead    string          // the State last saved by Leads, or ""
 	Seen    presence.Millis // see Circles.Seen
-	Lifts   []presence.Lift
+	Lifts   []model.Lift
 
 	HasWatchlist bool // see Alerts.Watchlist
 }
@@ -24,9 +25,9 @@ type Logins interface {
 	Login(ctx context.Context, id presence.UserID) (Login, error)
 	// LoginWithWatchlist adds Alerts.Watchlist, which reads the user's friends too. It is nil
 	// unless Login.HasWatchlist is set.
-	LoginWithWatchlist(ctx context.Context, id presence.UserID) (Login, *presence.Watchlist, error)
+	LoginWithWatchlist(ctx context.Context, id presence.UserID) (Login, *model.Watchlist, error)
 	// LoginWithoutNames is LoginWithWatchlist, but may leave the friends' public ids empty.
-	LoginWithoutNames(ctx context.Context, id presence.UserID) (Login, *presence.Watchlist, error)
+	LoginWithoutNames(ctx context.Context, id presence.UserID) (Login, *model.Watchlist, error)
 }
 
 // Arrival is what a new connection needs to know of its user. Most users have neither

@@ -3,14 +3,15 @@ package store
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Person is a friend of a user, with what decides whether the user sees them.
 type Person struct {
-	presence.Friendship
+	model.Friendship
 	Card presence.Card
-	All  presence.Share // how the friend shares with everyone
+	All  model.Share // how the friend shares with everyone
 	// Seen is when the friend last reported while they shared with the user, as far as
 	// it was written (Circles.Seen); 0 = never. A later report counts if it is later
 	// than Since, and the friend shares.
@@ -23,7 +24,7 @@ type People struct {
 	User    User
 	Friends []Person // a page of them, in order of their public ids
 	// At most MaxFriends of each, those first who came first.
-	Requests, Asked, Blocked []presence.Person
+	Requests, Asked, Blocked []model.Person
 }
 
 // Sighting is a report of a user.

@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -14,7 +15,7 @@ const MaxPushQueue = 100
 // with its messages, when its browser key is revoked or its user is disconnected or erased.
 type Push interface {
 	// AddPushSubscription creates or renews a subscription, and takes it from any other user.
-	// Beyond presence.MaxPushSubscriptions it deletes the least recently renewed. It returns
+	// Beyond model.MaxPushSubscriptions it deletes the least recently renewed. It returns
 	// ErrNotFound if the user or the key named by Device does not exist, or ErrSuspended.
 	AddPushSubscription(ctx context.Context, s PushSubscription, now presence.Millis) error
 	// DeletePushSubscription returns ErrNotFound if the user has no such subscription.
@@ -62,14 +63,14 @@ type PushClaim struct {
 
 // PushTests lets users try their notifications.
 type PushTests interface {
-	// QueuePushTest queues a presence.TestAlert for each of the user's subscriptions, and for
+	// QueuePushTest queues a model.TestAlert for each of the user's subscriptions, and for
 	// the webhooks that want notifications.
 	QueuePushTest(ctx context.Context, user presence.UserID, now presence.Millis) error
 }
 
 // PushSubscription is a stored subscription.
 type PushSubscription struct {
-	presence.PushSubscription
+	model.PushSubscription
 	ID      string
 	User    presence.UserID
 	Service string // the endpoint's host
@@ -79,7 +80,7 @@ type PushSubscription struct {
 type PushMessage struct {
 	ID       int64
 	To       PushSubscription // without Device
-	Alert    *presence.Alert  // without a position
+	Alert    *model.Alert     // without a position
 	UserName string           // the current card name of Alert.User
 	Queued   presence.Millis
 	Tries    int

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -31,7 +32,7 @@ type NewRoom struct {
 	Capacity int
 	Until    presence.Millis
 	Here     bool // the owner is in it from the beginning
-	Keep     bool // see presence.Room
+	Keep     bool // see model.Room
 	Kind     string
 }
 
@@ -45,7 +46,7 @@ type RoomChange struct {
 
 // RoomLook is a room as somebody may see it who is not there.
 type RoomLook struct {
-	presence.Room
+	model.Room
 	Owner presence.PublicID // "" = nobody
 	Role  presence.Role     // of the one who asks
 	Peers int               // who are present
@@ -55,15 +56,15 @@ type RoomLook struct {
 // `by`, and may be the Operator.
 type Rooms interface {
 	// CreateRoom makes a room, and its owner's Stay. ErrTaken, ErrTooMany, ErrNotFound.
-	CreateRoom(ctx context.Context, r NewRoom, now presence.Millis) (presence.Room, presence.Stay, error)
+	CreateRoom(ctx context.Context, r NewRoom, now presence.Millis) (model.Room, model.Stay, error)
 	// ChangeRoom changes a room for its owner. ErrNotFound, ErrForbidden.
-	ChangeRoom(ctx context.Context, id presence.RoomID, by presence.UserID, c RoomChange, now presence.Millis) (presence.Room, error)
+	ChangeRoom(ctx context.Context, id presence.RoomID, by presence.UserID, c RoomChange, now presence.Millis) (model.Room, error)
 	// SetSpot puts a spot into a room, or takes the one with this key out (remove).
 	// ErrNotFound, ErrForbidden, ErrFull.
-	SetSpot(ctx context.Context, id presence.RoomID, by presence.UserID, s presence.Spot, remove bool, now presence.Millis) (presence.Room, error)
+	SetSpot(ctx context.Context, id presence.RoomID, by presence.UserID, s model.Spot, remove bool, now presence.Millis) (model.Room, error)
 	// CloseRoom deletes a room with all that belongs to it, for its owner. ErrNotFound,
 	// ErrForbidden.
-	CloseRoom(ctx context.Context, id presence.RoomID, by presence.UserID, now presence.Millis) (presence.RoomKey, error)
+	CloseRoom(ctx context.Context, id presence.RoomID, by presence.UserID, now presence.Millis) (model.RoomKey, error)
 	// EndRooms deletes at most limit rooms whose time is over, and returns how many.
 	EndRooms(ctx context.Context, now presence.Millis, limit int) (int, error)
 }
@@ -98,19 +99,19 @@ type Stays interface {
 	// Join puts a user into a room, or finds them there. invite may be nil; otherwise a
 	// newcomer uses it, also in an open room, and an empty id means its room. ErrNotFound,
 	// ErrForbidden (the room is not open to them), ErrInvite, ErrFull, ErrTooMany.
-	Join(ctx context.Context, id presence.RoomID, user presence.UserID, invite *Secret, now presence.Millis) (presence.Room, presence.Stay, error)
+	Join(ctx context.Context, id presence.RoomID, user presence.UserID, invite *Secret, now presence.Millis) (model.Room, model.Stay, error)
 	// Leave takes a user out. If it was the owner, the member who has been there longest
 	// owns the room; if there is none, the next who comes. ErrNotFound.
-	Leave(ctx context.Context, id presence.RoomID, user presence.UserID, now presence.Millis) (presence.Room, error)
+	Leave(ctx context.Context, id presence.RoomID, user presence.UserID, now presence.Millis) (model.Room, error)
 	// Kick takes somebody out, deletes their messages, and ends all invites to the room. They may
 	// come back only with a new one. It returns the Stay that was, with Visit 0 if they had left.
 	// It also takes out those who are in the room only through that person's invites.
 	// ErrNotFound, ErrForbidden, ErrSelf of the owner.
-	Kick(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) (presence.Stay, error)
+	Kick(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) (model.Stay, error)
 	// HideIn says whether a user's position is hidden in a room. ErrNotFound.
-	HideIn(ctx context.Context, id presence.RoomID, user presence.UserID, hidden bool, now presence.Millis) (presence.RoomKey, error)
+	HideIn(ctx context.Context, id presence.RoomID, user presence.UserID, hidden bool, now presence.Millis) (model.RoomKey, error)
 	// Back returns where a user was present last, as new visits.
-	Back(ctx context.Context, user presence.UserID, now presence.Millis) ([]presence.Stay, error)
+	Back(ctx context.Context, user presence.UserID, now presence.Millis) ([]model.Stay, error)
 }
 
 // InviteRevoker withdraws the links to a room.
@@ -125,23 +126,23 @@ type Invites interface {
 	// Invite makes an invite. ErrNotFound, ErrForbidden, ErrFull.
 	Invite(ctx context.Context, id presence.RoomID, by presence.UserID, i Invite, now presence.Millis) error
 	// GuestComes makes a guest, who is in the invite's room. ErrInvite, ErrFull.
-	GuestComes(ctx context.Context, g NewGuest, now presence.Millis) (presence.Stay, error)
+	GuestComes(ctx context.Context, g NewGuest, now presence.Millis) (model.Stay, error)
 	// GuestReturns finds the guest with a token, as a new visit. ErrNotFound, ErrFull.
-	GuestReturns(ctx context.Context, token Secret, now presence.Millis) (presence.Stay, error)
+	GuestReturns(ctx context.Context, token Secret, now presence.Millis) (model.Stay, error)
 	// Guest returns a guest's public id, or ErrNotFound.
 	Guest(ctx context.Context, id presence.UserID) (presence.PublicID, error)
 	// Invitees returns the people whom Kick would take out together with who.
-	Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) ([]presence.Stay, error)
+	Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) ([]model.Stay, error)
 }
 
 // Served is what the instance that serves a room asks and says of it.
 type Served interface {
 	// ServeRoom begins a tenure: its number is later than all before. ErrNotFound.
-	ServeRoom(ctx context.Context, key presence.RoomKey, now presence.Millis) (r presence.Room, tenure uint64, err error)
+	ServeRoom(ctx context.Context, key model.RoomKey, now presence.Millis) (r model.Room, tenure uint64, err error)
 	// Curbs returns what lies between a user and those who are in the room.
-	Curbs(ctx context.Context, key presence.RoomKey, user presence.UserID) ([]presence.Curb, error)
+	Curbs(ctx context.Context, key model.RoomKey, user presence.UserID) ([]model.Curb, error)
 	// Absent says that these visits are over. Later ones are not touched.
-	Absent(ctx context.Context, key presence.RoomKey, visits map[presence.UserID]uint64) error
+	Absent(ctx context.Context, key model.RoomKey, visits map[presence.UserID]uint64) error
 	// LastVisit returns the latest visit of somebody who is present.
 	LastVisit(ctx context.Context) (uint64, error)
 	// EndVisits says that all visits up to last are over, in all rooms.

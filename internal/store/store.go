@@ -11,7 +11,7 @@
 //	    over an end and a new beginning; so does a user's AllRev.
 //	S4  History is durable when Append returns nil, and holds each (user, device,
 //	    seq, ts) once, however often it is appended, where ts is the time that the
-//	    device sent, or the server's if it sent none (presence.Fix.Stamp).
+//	    device sent, or the server's if it sent none (model.Fix.Stamp).
 //	S5  To someone who is blocked, the blocker does not exist (ErrNotFound).
 //	S6  After Erase the user does not exist, for nobody and in no answer. After
 //	    EraseHistory nothing of the user is left but the fact that the UserID is
@@ -31,6 +31,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -57,10 +58,10 @@ type User struct {
 	ID      presence.UserID
 	Public  presence.PublicID
 	Created presence.Millis
-	All     presence.Share // how the user shares with everyone
+	All     model.Share // how the user shares with everyone
 	AllRev  uint64
 	Card    presence.Card
-	Access  presence.Access
+	Access  model.Access
 }
 
 // Shown is what a change of a Card did.
@@ -68,7 +69,7 @@ type Shown struct {
 	User    User              // after it
 	Changed bool              // if not, nothing else is set
 	Viewers []presence.UserID // who have the user in one of the lists of People or are in a room with them, in any order
-	Stays   []presence.Stay   // in the rooms where the user is present, as they are now
+	Stays   []model.Stay      // in the rooms where the user is present, as they are now
 }
 
 // Users keeps who exists.
@@ -83,33 +84,33 @@ type Users interface {
 	// SetAll sets how the user shares with everyone, and returns the user after it.
 	SetAll(ctx context.Context, id presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (User, error)
 	// SetCard changes how the user is shown.
-	SetCard(ctx context.Context, id presence.UserID, change presence.CardChange) (Shown, error)
+	SetCard(ctx context.Context, id presence.UserID, change model.CardChange) (Shown, error)
 	// Cards returns those of users who have a name or a colour, in any order.
-	Cards(ctx context.Context, users []presence.PublicID) ([]presence.Person, error)
+	Cards(ctx context.Context, users []presence.PublicID) ([]model.Person, error)
 }
 
-// Places keeps where users rest who share their area; see presence.Place.
+// Places keeps where users rest who share their area; see model.Place.
 type Places interface {
 	// Places returns those of id, in order of index.
-	Places(ctx context.Context, id presence.UserID) ([]presence.Place, error)
+	Places(ctx context.Context, id presence.UserID) ([]model.Place, error)
 	// SavePlace keeps p as number index of id, in the stead of what was there; durable
 	// when it returns. ErrNotFound if there is no such user; an index is at least 0
-	// and below presence.MaxPlaces.
-	SavePlace(ctx context.Context, id presence.UserID, index int, p presence.Place) error
+	// and below model.MaxPlaces.
+	SavePlace(ctx context.Context, id presence.UserID, index int, p model.Place) error
 }
 
 // Erased is what ended with a user.
 type Erased struct {
 	Friends []presence.UserID // who were friends, in order
 	Others  []Related         // who had another relation to the user, in any order
-	Rooms   []presence.Room   // in which the user was, as they are now; Owner 0 = nobody is left, and it is deleted
+	Rooms   []model.Room      // in which the user was, as they are now; Owner 0 = nobody is left, and it is deleted
 	Rev     uint64            // of the end of these friendships: no later one follows
 }
 
 // Related is somebody with a relation to a user, as they may know it.
 type Related struct {
 	User presence.UserID
-	List presence.Relation
+	List model.Relation
 	// GreetingID replaces the erased user's id in that list, if the request is a greeting.
 	GreetingID presence.PublicID `cbor:",omitempty"`
 }
@@ -154,21 +155,21 @@ func (op Op) ByOperator() bool { return op == Befriend || op == Separate }
 type Asker struct {
 	User     presence.PublicID
 	Stranger bool              // the request is a greeting, and User is the greeting's id
-	Greeting presence.Greeting // if Stranger
+	Greeting model.Greeting    // if Stranger
 	Via      presence.PublicID // the recipient's friend who has introduced them; "" = none
 }
 
 // Outcome says what an operation changed.
 type Outcome struct {
-	Became    bool              // friends now, and were not before
-	Ended     bool              // friends before, and are not now
-	Requested bool              // a request waits that did not before
-	Was, Is   presence.Relation // how b stands to a, before and after, as a may know it, if that changed
-	BackWas   presence.Relation // the same of a to b
-	BackIs    presence.Relation
+	Became    bool           // friends now, and were not before
+	Ended     bool           // friends before, and are not now
+	Requested bool           // a request waits that did not before
+	Was, Is   model.Relation // how b stands to a, before and after, as a may know it, if that changed
+	BackWas   model.Relation // the same of a to b
+	BackIs    model.Relation
 	// A and B are the friendship as each of them has it after the operation;
 	// Rev is set also when it ended.
-	A, B presence.Friendship
+	A, B model.Friendship
 
 	Match bool `cbor:",omitempty"` // with Became: the friendship follows a greeting
 }
@@ -176,8 +177,8 @@ type Outcome struct {
 // Reading is a user and all friendships, as they stood at one moment.
 type Reading struct {
 	User    User
-	Friends []presence.Friendship // in order of Friend
-	AsOf    uint64                // the latest Rev or AllRev that the store had given until then
+	Friends []model.Friendship // in order of Friend
+	AsOf    uint64             // the latest Rev or AllRev that the store had given until then
 }
 
 // Friendships keeps who is whose friend.
@@ -190,9 +191,9 @@ type Friendships interface {
 	Friends(ctx context.Context, id presence.UserID) (Reading, error)
 	// Friend returns one friendship as id has it. With ErrNotFound the Friendship
 	// has Friend, and a Rev that is not below any that the two had until then.
-	Friend(ctx context.Context, id, friend presence.UserID) (presence.Friendship, error)
+	Friend(ctx context.Context, id, friend presence.UserID) (model.Friendship, error)
 	// SetShare sets how id shares with friend, or gives ErrNotFound.
-	SetShare(ctx context.Context, id, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (presence.Friendship, error)
+	SetShare(ctx context.Context, id, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (model.Friendship, error)
 	// Requests returns who asked to be id's friend and has had no answer, at most limit,
 	// in the order in which they asked: who asks later hides nobody.
 	Requests(ctx context.Context, id presence.UserID, limit int) ([]Asker, error)
@@ -209,8 +210,8 @@ type HistoryQuery struct {
 
 // HistoryRow is one fix in history.
 type HistoryRow struct {
-	Device presence.DeviceID
-	Fix    presence.Fix
+	Device model.DeviceID
+	Fix    model.Fix
 }
 
 // HistoryPage is the answer to a HistoryQuery.
@@ -224,7 +225,7 @@ type History interface {
 	// Append makes all batches durable, in one commit. Rows that are there
 	// already are skipped; rows of users who do not exist (any more) too. On
 	// PostgreSQL the caller must not pass an id that has not been given out.
-	Append(ctx context.Context, batches []*presence.Batch) error
+	Append(ctx context.Context, batches []*model.Batch) error
 	// Query returns a page. ErrCursor if the cursor is not one of its own.
 	Query(ctx context.Context, q HistoryQuery) (HistoryPage, error)
 	// Prune removes up to limit rows older than before; how many it removed.

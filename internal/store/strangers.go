@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,7 +21,7 @@ type Look struct {
 // connection nor a restart gives a fresh allowance.
 type Strangers interface {
 	// Meeting returns the result of the last Listings.OptIn; the zero Meeting if there was none.
-	Meeting(ctx context.Context, id presence.UserID) (presence.Meeting, error)
+	Meeting(ctx context.Context, id presence.UserID) (model.Meeting, error)
 	// LookFrom returns the cell from which the user may look, and notes it: the one they
 	// are in, or, if it would be one too many today, the one before. ok is false if the
 	// user is not surely in it and looked from another before.
@@ -35,11 +36,11 @@ type Strangers interface {
 
 // OptIn is a change of a user's Meeting.
 type OptIn struct {
-	presence.MeetingChange
+	model.MeetingChange
 	Now, Tick presence.Millis // Tick is the start of the current tick
-	Pools     presence.Pools  // that the caller's token lists
+	Pools     model.Pools     // that the caller's token lists
 	// Check may refuse the Meeting that would result; nil = none is refused.
-	Check func(presence.Meeting) error
+	Check func(model.Meeting) error
 }
 
 // Listed is a user as a tick shows them.
@@ -66,9 +67,9 @@ const MaxListings = 64
 // without having heard from them. A tick is named by its start.
 type Listings interface {
 	// OptIn changes the user's Meeting, and returns the result. Opting out deletes the user's listings.
-	OptIn(ctx context.Context, id presence.UserID, o OptIn) (presence.Meeting, error)
+	OptIn(ctx context.Context, id presence.UserID, o OptIn) (model.Meeting, error)
 	// SaveListings ignores the records of users who have opted out.
-	SaveListings(ctx context.Context, listings []presence.Listing, looks []presence.Looking) error
+	SaveListings(ctx context.Context, listings []model.Listing, looks []model.Looking) error
 	// Listed returns the users who linger in a geohash cell, as they were at a tick. It omits those
 	// who have since hidden, opted out or been suspended, and expired cells. Unless online is 0, it adds the
 	// other users whose last listing is there and began at that time or later.

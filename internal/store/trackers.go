@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -10,14 +11,14 @@ import (
 // so it does not notice a restart of the node and may say nothing for long after one.
 type Tracker struct {
 	User   presence.UserID
-	Device presence.DeviceID
+	Device model.DeviceID
 	TS     presence.Millis // of the fix that it reported, which is in history
 	Heard  presence.Millis // when it reported
-	Rests  presence.Millis // see presence.Batch
-	Every  presence.Millis // see presence.Batch
+	Rests  presence.Millis // see model.Batch
+	Every  presence.Millis // see model.Batch
 
-	Home    Home             // the node that serves the user; 0 on a single node
-	Session presence.Session // of the user at Home; 0 = unknown
+	Home    Home          // the node that serves the user; 0 on a single node
+	Session model.Session // of the user at Home; 0 = unknown
 }
 
 // Trackers keeps the last one of each user.

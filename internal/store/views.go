@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,7 +21,7 @@ type View struct {
 // Only pairs that are near count.
 type StoredViews interface {
 	// PublishFrom is Events.Publish, and makes home responsible for the pairs.
-	PublishFrom(ctx context.Context, home Home, all []*presence.Transition, most int) (events int, err error)
+	PublishFrom(ctx context.Context, home Home, all []*model.Transition, most int) (events int, err error)
 	// Views returns the views of those users who have one, in order.
 	Views(ctx context.Context, users []presence.UserID) ([]View, error)
 	// MoveViews makes home responsible for the views of users.

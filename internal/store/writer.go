@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -18,9 +19,9 @@ import (
 type Acker interface {
 	// Durable says that b is in history. Batches come in the order of Record,
 	// from one goroutine.
-	Durable(b *presence.Batch)
+	Durable(b *model.Batch)
 	// Lost says that b was dropped. It is called within Record, or within Close.
-	Lost(b *presence.Batch)
+	Lost(b *model.Batch)
 	// Recovered says, after some were lost, that history takes batches again. Of
 	// each batch that was lost before, Lost has returned.
 	Recovered()
@@ -28,7 +29,7 @@ type Acker interface {
 
 // Appender is the part of History that a Writer needs.
 type Appender interface {
-	Append(ctx context.Context, batches []*presence.Batch) error
+	Append(ctx context.Context, batches []*model.Batch) error
 }
 
 // WriterConfig tunes a Writer.
@@ -126,7 +127,7 @@ func NewWriter(to Appender, acks Acker, c WriterConfig, reg prometheus.Registere
 }
 
 // Record queues b, or drops it and says so to the Acker. It never blocks.
-func (w *Writer) Record(b *presence.Batch) {
+func (w *Writer) Record(b *model.Batch) {
 	w.mu.Lock()
 	rows := weight(b)
 	if w.closing || w.queue.rows+rows > w.c.QueueRows && w.queue.rows > 0 {
@@ -287,7 +288,7 @@ func (w *Writer) run(ctx context.Context) {
 
 // nextGroup waits until a group is due and returns it. It stays in the queue
 // until it is durable. nil: there is none and will be none.
-func (w *Writer) nextGroup(ctx context.Context) []*presence.Batch {
+func (w *Writer) nextGroup(ctx context.Context) []*model.Batch {
 	for {
 		group, due := w.dueGroup()
 		if group != nil {
@@ -319,7 +320,7 @@ func (w *Writer) sleep(ctx context.Context, d time.Duration) bool {
 
 // dueGroup returns a group if one is due; else when one will be (0 = when
 // woken, below 0 = never).
-func (w *Writer) dueGroup() ([]*presence.Batch, time.Duration) {
+func (w *Writer) dueGroup() ([]*model.Batch, time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	first, ok := w.queue.first()
@@ -345,7 +346,7 @@ func (w *Writer) dueGroup() ([]*presence.Batch, time.Duration) {
 
 // commit appends the group, for as many tries as it takes. It gives false when
 // ctx ended first.
-func (w *Writer) commit(ctx context.Context, group []*presence.Batch) bool {
+func (w *Writer) commit(ctx context.Context, group []*model.Batch) bool {
 	for try := 0; ; try++ {
 		start := time.Now()
 		err := w.to.Append(ctx, group)
@@ -381,7 +382,7 @@ func (w *Writer) backoff(try int) time.Duration {
 }
 
 // durable takes the group out of the queue and says so.
-func (w *Writer) durable(group []*presence.Batch) {
+func (w *Writer) durable(group []*model.Batch) {
 	rows := totalRows(group)
 	w.mu.Lock()
 	w.queue.pop(len(group))
@@ -410,7 +411,7 @@ func (w *Writer) durable(group []*presence.Batch) {
 	}
 }
 
-func totalRows(group []*presence.Batch) (rows int) {
+func totalRows(group []*model.Batch) (rows int) {
 	for _, b := range group {
 		rows += len(b.Fixes)
 	}

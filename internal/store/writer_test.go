@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
@@ -27,11 +28,11 @@ type table struct {
 	mu     sync.Mutex
 	down   bool
 	takes  time.Duration // time of an Append
-	groups [][]*presence.Batch
+	groups [][]*model.Batch
 	tries  []time.Time
 }
 
-func (a *table) Append(ctx context.Context, batches []*presence.Batch) error {
+func (a *table) Append(ctx context.Context, batches []*model.Batch) error {
 	a.mu.Lock()
 	a.tries = append(a.tries, time.Now())
 	down, takes := a.down, a.takes
@@ -71,8 +72,8 @@ func (a *table) rows() (rows []int) {
 
 // heard is what became of batches.
 type heard struct {
-	durable   []*presence.Batch
-	lost      []*presence.Batch
+	durable   []*model.Batch
+	lost      []*model.Batch
 	recovered int
 }
 
@@ -88,11 +89,11 @@ func (a *ackList) note(do func(h *heard)) {
 	do(&a.all)
 }
 
-func (a *ackList) Durable(b *presence.Batch) {
+func (a *ackList) Durable(b *model.Batch) {
 	a.note(func(h *heard) { h.durable = append(h.durable, b) })
 }
 
-func (a *ackList) Lost(b *presence.Batch) {
+func (a *ackList) Lost(b *model.Batch) {
 	a.note(func(h *heard) { h.lost = append(h.lost, b) })
 }
 
@@ -109,8 +110,8 @@ func sleep(d time.Duration) {
 	synctest.Wait()
 }
 
-func batchOf(rows int) *presence.Batch {
-	return &presence.Batch{User: 1, Device: "d", Fixes: make([]presence.Fix, rows)}
+func batchOf(rows int) *model.Batch {
+	return &model.Batch{User: 1, Device: "d", Fixes: make([]model.Fix, rows)}
 }
 
 func startWriter(t require.TestingT, to Appender, acks Acker, change func(c *WriterConfig)) *Writer {
@@ -278,7 +279,7 @@ type slowLost struct {
 	heardAt []string
 }
 
-func (a *slowLost) Lost(b *presence.Batch) {
+func (a *slowLost) Lost(b *model.Batch) {
 	task.Pause(context.Background(), 10*time.Second)
 	a.note(func(*heard) { a.heardAt = append(a.heardAt, "lost") })
 	a.ackList.Lost(b)
@@ -350,7 +351,7 @@ func TestWriterKeepsOrder(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			to, acks := &table{takes: 3 * time.Millisecond}, &ackList{}
 			w := startWriter(t, to, acks, func(c *WriterConfig) { c.QueueRows, c.BacklogRows, c.GroupRows = 60, 20, 5 })
-			var sent []*presence.Batch
+			var sent []*model.Batch
 			for i, step := range steps {
 				switch step {
 				case 0:
@@ -361,7 +362,7 @@ func TestWriterKeepsOrder(t *testing.T) {
 					sleep(70 * time.Millisecond)
 				default:
 					b := batchOf(step)
-					b.Conn = presence.ConnID(step % 3)
+					b.Conn = model.ConnID(step % 3)
 					b.Received = presence.Micros(i)
 					sent = append(sent, b)
 					w.Record(b)
@@ -369,11 +370,11 @@ func TestWriterKeepsOrder(t *testing.T) {
 			}
 			to.set(false)
 			require.NoError(t, w.Close(context.Background()))
-			lost := map[*presence.Batch]bool{}
+			lost := map[*model.Batch]bool{}
 			for _, b := range acks.heard().lost {
 				lost[b] = true
 			}
-			var want []*presence.Batch
+			var want []*model.Batch
 			for _, b := range sent {
 				if !lost[b] {
 					want = append(want, b)
@@ -407,7 +408,7 @@ func TestWriterMetricsAreRegisteredOnce(t *testing.T) {
 	require.NoError(t, w.Close(t.Context()))
 }
 
-func delayedBatch(user presence.UserID) *presence.Batch {
+func delayedBatch(user presence.UserID) *model.Batch {
 	b := batchOf(1)
 	b.User, b.CommitDelay = user, 900
 	return b

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
@@ -74,7 +75,7 @@ func (f *fleet) review(node store.Home, checks []Check) Missing {
 			continue
 		}
 		if found[c.User] = c.Friends; len(c.Spare) == 0 {
-			f.nodes[node].Publish(&presence.Transition{User: c.User, Friend: partner(c.User), At: now(), Session: c.Session})
+			f.nodes[node].Publish(&model.Transition{User: c.User, Friend: partner(c.User), At: now(), Session: c.Session})
 		}
 	}
 	return found
@@ -118,7 +119,7 @@ func playFleet(t *testing.T, homes []store.Home, do func(f *fleet)) {
 		for i, home := range homes {
 			user := presence.UserID(i + 1)
 			f.change(func() { f.home[user], f.sees[user] = home, true })
-			f.nodes[home].Publish(&presence.Transition{User: user, Friend: partner(user), Near: true, At: now(), Session: 1})
+			f.nodes[home].Publish(&model.Transition{User: user, Friend: partner(user), Near: true, At: now(), Session: 1})
 		}
 		time.Sleep(10 * time.Second)
 		require.Len(s.t, r.events(), len(homes))

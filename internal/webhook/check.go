@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
@@ -24,7 +25,7 @@ type Missing map[presence.UserID][]presence.UserID
 // suspect is a user whose view lacked friends that are stored as near. A user may be between
 // two nodes at any moment, so one check proves nothing.
 type suspect struct {
-	session presence.Session
+	session model.Session
 	local   bool                          // the actor was in this process
 	homes   []store.Home                  // of the view, before this process took it over
 	since   map[presence.UserID]time.Time // when each friend was first found missing
@@ -197,7 +198,7 @@ func (a *auditor) search(ctx context.Context, views []store.View) {
 			for _, friend := range v.Friends {
 				if early, _ := a.deadlines(s, friend); early.Before(a.began) {
 					// With the stored session, this loses against a user who has just returned.
-					a.Publish(&presence.Transition{User: v.User, Friend: friend, At: a.now(), Session: v.Session})
+					a.Publish(&model.Transition{User: v.User, Friend: friend, At: a.now(), Session: v.Session})
 				}
 			}
 		}

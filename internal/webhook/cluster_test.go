@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 func leadAlways(_ string, job func(context.Context)) (stop func()) {
@@ -56,8 +56,8 @@ func TestAudit_ANewSessionRestartsTheGrace(t *testing.T) {
 	play(t, 2, r, func(s *stage) {
 		s.c.Return = 8 * time.Second
 		s.joinCluster()
-		for session := range presence.Session(6) {
-			s.w.Publish(&presence.Transition{User: 1, Friend: 2, Near: true, At: now(), Session: 1 + session})
+		for session := range model.Session(6) {
+			s.w.Publish(&model.Transition{User: 1, Friend: 2, Near: true, At: now(), Session: 1 + session})
 			s.w.Shaken()
 			time.Sleep(s.c.Return / 2)
 		}

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/notify"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func notificationBody(e *store.Event) []byte {
@@ -19,7 +19,7 @@ func notificationBody(e *store.Event) []byte {
 	return text
 }
 
-func isSOS(m *store.PushMessage) bool { return m.Alert.Kind == presence.SOSAlert }
+func isSOS(m *store.PushMessage) bool { return m.Alert.Kind == model.SOSAlert }
 
 // discard ends the notifications that are withheld or have expired, whether or not they are due
 // or the endpoint is paused. It returns their number.

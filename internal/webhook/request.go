@@ -19,6 +19,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
@@ -70,7 +71,7 @@ func alertBody(e *store.Event) []byte {
 		Type: alertTypes[store.AlertEventOf(a)], Timestamp: isoTime(a.TS),
 		Data: wire.AlertData{User: e.User, N: e.N, Place: a.Place, Name: a.Name},
 	}
-	if a.Kind == presence.SOSAlert {
+	if a.Kind == model.SOSAlert {
 		b.Data.On = &a.On
 	}
 	text, _ := json.Marshal(b) // cannot fail: text and numbers

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -73,7 +74,7 @@ func (w *Webhooks) review(ctx context.Context) error {
 				continue
 			}
 			for _, friend := range near.Friends {
-				w.Publish(&presence.Transition{User: near.User, Friend: friend, At: w.now(), Session: near.Session})
+				w.Publish(&model.Transition{User: near.User, Friend: friend, At: w.now(), Session: near.Session})
 			}
 		}
 		after = told[len(told)-1].User

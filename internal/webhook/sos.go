@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const (
@@ -22,7 +22,7 @@ type sosLane struct {
 }
 
 func ofSOS(e *store.Event) bool {
-	return e.Notification != nil && isSOS(e.Notification) || e.Alert != nil && e.Alert.Kind == presence.SOSAlert
+	return e.Notification != nil && isSOS(e.Notification) || e.Alert != nil && e.Alert.Kind == model.SOSAlert
 }
 
 // dispatchSOS starts requests for the events of an SOS that are due, and returns the time until another one is.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
@@ -70,7 +71,7 @@ func (s *stage) flood(u *unwell) {
 
 // sos starts or ends an SOS, and waits for 2 s. In a cluster, another node has recorded it.
 func (s *stage) sos(user presence.UserID, on bool) {
-	_, err := s.db.SetSOS(s.t.Context(), &presence.Observation{User: user, On: on}, store.AlertRules{Now: now(), MaxWaiting: MaxWaiting})
+	_, err := s.db.SetSOS(s.t.Context(), &model.Observation{User: user, On: on}, store.AlertRules{Now: now(), MaxWaiting: MaxWaiting})
 	require.NoError(s.t, err)
 	if s.c.Cluster == nil {
 		s.w.Wake()

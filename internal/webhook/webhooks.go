@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/internal/work/backlog"
@@ -74,7 +75,7 @@ type Webhooks struct {
 	homes    Homes
 	sweeping atomic.Bool // this process holds the lease
 
-	queue *backlog.Writer[*presence.Transition]
+	queue *backlog.Writer[*model.Transition]
 	lost  atomic.Bool // a transition was dropped
 
 	shaken chan struct{} // see Shaken

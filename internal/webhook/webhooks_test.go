@@ -22,6 +22,7 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
@@ -134,7 +135,7 @@ func (v *views) Review(_ context.Context, user presence.UserID, told []presence.
 	}
 	for _, friend := range told {
 		if !v.near[pair{user, friend}] {
-			v.w.Publish(&presence.Transition{User: user, Friend: friend, At: now()})
+			v.w.Publish(&model.Transition{User: user, Friend: friend, At: now()})
 		}
 	}
 	return true, nil
@@ -145,7 +146,7 @@ func (v *views) PublishAll() {
 	defer v.mu.Unlock()
 	for p, near := range v.near {
 		if near {
-			v.w.Publish(&presence.Transition{User: p.user, Friend: p.friend, Near: true, At: now()})
+			v.w.Publish(&model.Transition{User: p.user, Friend: p.friend, Near: true, At: now()})
 		}
 	}
 }
@@ -156,7 +157,7 @@ func (v *views) set(user, friend presence.UserID, near bool) {
 	v.mu.Lock()
 	v.near[pair{user, friend}] = near
 	v.mu.Unlock()
-	v.w.Publish(&presence.Transition{User: user, Friend: friend, Near: near, Distance: 593.74, At: now()})
+	v.w.Publish(&model.Transition{User: user, Friend: friend, Near: near, Distance: 593.74, At: now()})
 }
 
 // stage is a store with people, and webhooks that may be killed and opened again.
@@ -323,7 +324,7 @@ type full struct {
 	is atomic.Bool
 }
 
-func (f *full) Publish(ctx context.Context, all []*presence.Transition, most int) (int, error) {
+func (f *full) Publish(ctx context.Context, all []*model.Transition, most int) (int, error) {
 	if f.is.Load() {
 		return 0, store.ErrUnavailable
 	}
@@ -387,9 +388,9 @@ func TestSender_ABacklogIsReadInLargeRounds(t *testing.T) {
 	r := newReceiver(t)
 	play(t, people, r, func(s *stage) {
 		s.kill()
-		var all []*presence.Transition
+		var all []*model.Transition
 		for i := range people * people {
-			all = append(all, &presence.Transition{User: presence.UserID(1 + i/people), Friend: presence.UserID(1 + i%people), Near: true, At: now()})
+			all = append(all, &model.Transition{User: presence.UserID(1 + i/people), Friend: presence.UserID(1 + i%people), Near: true, At: now()})
 		}
 		_, err := s.db.Publish(s.t.Context(), all, MaxWaiting)
 		require.NoError(s.t, err)

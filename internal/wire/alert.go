@@ -4,13 +4,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // AppendAlert appends a `place` frame for a PlaceAlert, or an `sos` frame for an SOSAlert.
 // Clients receive no other kind.
-func AppendAlert(b []byte, a *presence.Alert) []byte {
-	if a.Kind == presence.PlaceAlert {
+func AppendAlert(b []byte, a *model.Alert) []byte {
+	if a.Kind == model.PlaceAlert {
 		b = appendPlace(b, a)
 	} else {
 		b = appendSOS(b, a)
@@ -18,7 +18,7 @@ func AppendAlert(b []byte, a *presence.Alert) []byte {
 	return append(strconv.AppendInt(append(b, `,"ts":`...), int64(a.TS), 10), '}')
 }
 
-func appendPlace(b []byte, a *presence.Alert) []byte {
+func appendPlace(b []byte, a *model.Alert) []byte {
 	b = appendPlain(b, `{"type":"place","user":"`, string(a.User))
 	b = appendPlain(b, `,"place":"`, string(a.Place))
 	b = appendString(append(b, `,"name":`...), a.Name)
@@ -28,7 +28,7 @@ func appendPlace(b []byte, a *presence.Alert) []byte {
 	return append(b, `,"event":"left"`...)
 }
 
-func appendSOS(b []byte, a *presence.Alert) []byte {
+func appendSOS(b []byte, a *model.Alert) []byte {
 	b = appendPlain(b, `{"type":"sos","user":"`, string(a.User))
 	b = strconv.AppendBool(append(b, `,"on":`...), a.On)
 	if !a.On {

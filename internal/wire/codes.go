@@ -3,6 +3,7 @@ package wire
 import (
 	"fmt"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -102,14 +103,14 @@ func NewError(code Code, field, sentence string) *Error {
 
 // The standard close codes that Kith sends (RFC 6455, 7.4.1).
 const (
-	CloseNormal   presence.CloseCode = 1000
-	CloseProtocol presence.CloseCode = 1002
-	CloseUTF8     presence.CloseCode = 1007
-	CloseTooBig   presence.CloseCode = 1009
+	CloseNormal   model.CloseCode = 1000
+	CloseProtocol model.CloseCode = 1002
+	CloseUTF8     model.CloseCode = 1007
+	CloseTooBig   model.CloseCode = 1009
 )
 
 type closeRow struct {
-	Code presence.CloseCode
+	Code model.CloseCode
 	CodeInfo
 }
 
@@ -118,23 +119,23 @@ var closeTable = []closeRow{
 	{CloseProtocol, CodeInfo{"broken_framing", "The WebSocket frames violate RFC 6455.", "close-1002"}},
 	{CloseUTF8, CodeInfo{"bad_utf8", "A text frame is not valid UTF-8.", "close-1007"}},
 	{CloseTooBig, CodeInfo{"too_big", "The message is larger than max_frame_bytes; send it in parts.", "close-1009"}},
-	{presence.BadRequest, CodeInfo{"bad_request", "Send JSON objects in text frames.", "close-4000"}},
-	{presence.Unauthorized, CodeInfo{"unauthorized", "The token is invalid; get a new one before reconnecting.", "close-4001"}},
-	{presence.TokenExpired, CodeInfo{"token_expired", "The token has expired; get a new one before reconnecting.", "close-4002"}},
-	{presence.Replaced, CodeInfo{"replaced", "Replaced by a newer connection from the same device.", "close-4003"}},
-	{presence.ConnectTimeout, CodeInfo{"connect_timeout", "No connect message arrived in time.", "close-4004"}},
-	{presence.RateLimited, CodeInfo{"rate_limited", "The message rate limit was exceeded for too long.", "close-4005"}},
-	{presence.Draining, CodeInfo{"draining", "The server is restarting; reconnect after retry_after_ms.", "close-4100"}},
-	{presence.Slow, CodeInfo{"slow", "The client is reading too slowly; reconnect.", "close-4101"}},
-	{presence.NoPong, CodeInfo{"no_pong", "No response to a ping; reconnect.", "close-4102"}},
-	{presence.Internal, CodeInfo{"internal", "Internal server error; reconnect.", "close-4103"}},
-	{presence.Overloaded, CodeInfo{"overloaded", "The server is temporarily unavailable; reconnect later.", "close-4104"}},
-	{presence.Moved, CodeInfo{"moved", "The session has moved to another node; reconnect now.", "close-4200"}},
+	{model.BadRequest, CodeInfo{"bad_request", "Send JSON objects in text frames.", "close-4000"}},
+	{model.Unauthorized, CodeInfo{"unauthorized", "The token is invalid; get a new one before reconnecting.", "close-4001"}},
+	{model.TokenExpired, CodeInfo{"token_expired", "The token has expired; get a new one before reconnecting.", "close-4002"}},
+	{model.Replaced, CodeInfo{"replaced", "Replaced by a newer connection from the same device.", "close-4003"}},
+	{model.ConnectTimeout, CodeInfo{"connect_timeout", "No connect message arrived in time.", "close-4004"}},
+	{model.RateLimited, CodeInfo{"rate_limited", "The message rate limit was exceeded for too long.", "close-4005"}},
+	{model.Draining, CodeInfo{"draining", "The server is restarting; reconnect after retry_after_ms.", "close-4100"}},
+	{model.Slow, CodeInfo{"slow", "The client is reading too slowly; reconnect.", "close-4101"}},
+	{model.NoPong, CodeInfo{"no_pong", "No response to a ping; reconnect.", "close-4102"}},
+	{model.Internal, CodeInfo{"internal", "Internal server error; reconnect.", "close-4103"}},
+	{model.Overloaded, CodeInfo{"overloaded", "The server is temporarily unavailable; reconnect later.", "close-4104"}},
+	{model.Moved, CodeInfo{"moved", "The session has moved to another node; reconnect now.", "close-4200"}},
 }
 
 // CloseCodes lists every close code that Kith sends.
-func CloseCodes() []presence.CloseCode {
-	all := make([]presence.CloseCode, len(closeTable))
+func CloseCodes() []model.CloseCode {
+	all := make([]model.CloseCode, len(closeTable))
 	for i, row := range closeTable {
 		all[i] = row.Code
 	}
@@ -142,7 +143,7 @@ func CloseCodes() []presence.CloseCode {
 }
 
 // CloseInfo describes a close code; ok is false for one that Kith never sends.
-func CloseInfo(code presence.CloseCode) (info CodeInfo, ok bool) {
+func CloseInfo(code model.CloseCode) (info CodeInfo, ok bool) {
 	for _, row := range closeTable {
 		if row.Code == code {
 			return row.CodeInfo, true

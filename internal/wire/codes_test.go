@@ -10,14 +10,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // What docs/troubleshooting.md lists.
 const protocolErrors = `bad_json unknown_type not_connected unauthorized forbidden bad_field bad_coordinate
 	bad_time too_many too_large not_found conflict unavailable internal`
 
-var protocolCloses = map[presence.CloseCode]string{
+var protocolCloses = map[model.CloseCode]string{
 	4000: "bad_request", 4001: "unauthorized", 4002: "token_expired", 4003: "replaced", 4004: "connect_timeout",
 	4005: "rate_limited", 4100: "draining", 4101: "slow", 4102: "no_pong", 4103: "internal", 4104: "overloaded",
 	4200: "moved",
@@ -64,7 +64,7 @@ func TestW7_CloseCodesAreUniqueAndComplete(t *testing.T) {
 
 // Every close code that presence names stands in the table.
 func TestW7_PresenceNamesNoOtherCloseCode(t *testing.T) {
-	file, err := parser.ParseFile(token.NewFileSet(), "../../presence/close.go", nil, 0)
+	file, err := parser.ParseFile(token.NewFileSet(), "../model/close.go", nil, 0)
 	require.NoError(t, err)
 	n := 0
 	ast.Inspect(file, func(node ast.Node) bool {
@@ -74,7 +74,7 @@ func TestW7_PresenceNamesNoOtherCloseCode(t *testing.T) {
 		}
 		code, err := strconv.Atoi(lit.Value)
 		require.NoError(t, err)
-		require.Contains(t, protocolCloses, presence.CloseCode(code))
+		require.Contains(t, protocolCloses, model.CloseCode(code))
 		n++
 		return true
 	})

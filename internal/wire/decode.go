@@ -8,6 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -151,7 +152,7 @@ func (f *Frame) text(m member, text []byte) (ok bool) {
 		f.Token = string(text)
 		return f.Token != ""
 	case mDevice:
-		f.Device = presence.DeviceCalled(string(text))
+		f.Device = model.DeviceCalled(string(text))
 		return len(text) > 0 && utf8.RuneCount(text) <= presence.MaxIDLength && !bytes.ContainsFunc(text, unicode.IsControl)
 	case mUser:
 		user, err := presence.ParseExistingID(string(text))
@@ -169,7 +170,7 @@ func (f *Frame) text(m member, text []byte) (ok bool) {
 		return f.SetStranger(string(text))
 	case mPool:
 		f.Pool = new(string(text))
-		return len(text) == 0 || presence.ValidPool(*f.Pool)
+		return len(text) == 0 || model.ValidPool(*f.Pool)
 	case mOp:
 		f.Op = oneOf(text, friendOps)
 		if f.Op == "" {
@@ -335,7 +336,7 @@ func (f *Frame) checkType() *Error {
 			return err
 		}
 		if f.has&mDevice == 0 {
-			f.Device = presence.DefaultDevice
+			f.Device = model.DefaultDevice
 		}
 	case Fixes:
 		return checkCount(len(f.Fixes))
@@ -418,7 +419,7 @@ func badMember(m member) *Error {
 
 // Report is the body of POST /v1/fixes.
 type Report struct {
-	Device presence.DeviceID
+	Device model.DeviceID
 	Fixes  []Item
 	More   bool // the device has newer fixes to send
 }
@@ -447,7 +448,7 @@ func DecodeReport(b []byte) (Report, *Error) {
 		return Report{}, err
 	}
 	if f.has&mDevice == 0 {
-		f.Device = presence.DefaultDevice
+		f.Device = model.DefaultDevice
 	}
 	return Report{Device: f.Device, Fixes: f.Fixes, More: f.More}, checkCount(len(f.Fixes))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -140,9 +141,9 @@ func TestDecodeReadsEveryType(t *testing.T) {
 	require.EqualValues(t, "phone", f.Device)
 	require.Equal(t, 500.5, f.RadiusM)
 	read(`{"type":"connect","token":"t"}`)
-	require.Equal(t, presence.DefaultDevice, f.Device)
+	require.Equal(t, model.DefaultDevice, f.Device)
 	read(`{"type":"connect","token":"t","device":"Zoë’s iPhone"}`)
-	require.Equal(t, presence.DeviceCalled("Zoë’s iPhone"), f.Device, "a name turns nobody away")
+	require.Equal(t, model.DeviceCalled("Zoë’s iPhone"), f.Device, "a name turns nobody away")
 	read(`{"type":"connect","token":"t","device":"` + strings.Repeat("é", 64) + `"}`)
 	require.EqualValues(t, strings.Repeat("é", 64), f.Device)
 	require.True(t, math.IsNaN(f.RadiusM))
@@ -192,7 +193,7 @@ func TestDecodeReport(t *testing.T) {
 	require.Len(t, r.Fixes, 2)
 	r, err = DecodeReport([]byte(`{"fixes":[{}]}`))
 	require.Nil(t, err)
-	require.Equal(t, presence.DefaultDevice, r.Device)
+	require.Equal(t, model.DefaultDevice, r.Device)
 	for in, code := range map[string]Code{
 		`{`: BadJSON, `[]`: BadJSON, `{}`: BadField, `{"fixes":[]}`: BadField, `{"fixes":3}`: BadField,
 		`{"fixes":[{}],"device":5}`: BadField, `{"fixes":[` + strings.Repeat("{},", 1000) + `{}]}`: TooLarge,
@@ -250,7 +251,7 @@ func checkOne(t *testing.T, r *RawFix) {
 		return
 	}
 	require.True(t, fix.At.Valid())
-	require.LessOrEqual(t, fix.TS, now+presence.Ahead)
+	require.LessOrEqual(t, fix.TS, now+model.Ahead)
 	for _, v := range []float32{fix.Accuracy, fix.Altitude, fix.Speed, fix.Heading, fix.Battery} {
 		require.False(t, math.IsInf(float64(v), 0))
 	}

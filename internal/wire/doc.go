@@ -4,7 +4,7 @@
 //
 // In: Decode turns the bytes of one frame into a Frame; DecodeReport does the
 // same for the body of POST /v1/fixes. A Checker turns a RawFix, wherever it
-// came from (WebSocket, HTTP, OwnTracks), into a presence.Fix. Out: Append…
+// came from (WebSocket, HTTP, OwnTracks), into a model.Fix. Out: Append…
 // functions append one frame to a buffer of the caller, without reflection.
 //
 // Invariants (cited by tests as TestW1_…):

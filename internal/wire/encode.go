@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -26,9 +27,9 @@ type Connected struct {
 	ID       string
 	User     presence.PublicID
 	Node     string
-	Session  presence.Session
+	Session  model.Session
 	Now      presence.Millis
-	Share    presence.Share // with everyone
+	Share    model.Share // with everyone
 	Card     presence.Card
 	Settings Settings
 	Room     presence.RoomID // of a guest
@@ -102,10 +103,10 @@ func AppendError(b []byte, e *Error) []byte {
 }
 
 // AppendNotice appends a `request` or `friend` frame.
-func AppendNotice(b []byte, n presence.Notice) []byte {
+func AppendNotice(b []byte, n model.Notice) []byte {
 	op := ""
 	switch n.Kind {
-	case presence.Requested:
+	case model.Requested:
 		b = appendPlain(b, `{"type":"request","user":"`, string(n.User))
 		if n.Stranger {
 			b = appendGreeting(b, n.Greeting)
@@ -113,9 +114,9 @@ func AppendNotice(b []byte, n presence.Notice) []byte {
 			b = appendPlain(b, `,"via":"`, string(n.Via))
 		}
 		return append(b, '}')
-	case presence.Accepted:
+	case model.Accepted:
 		op = "accepted"
-	case presence.Removed:
+	case model.Removed:
 		op = "removed"
 	}
 	b = appendPlain(b, `{"type":"friend","user":"`, string(n.User))

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -41,8 +42,8 @@ func TestW5_GoldenFrames(t *testing.T) {
 	e := NewError(BadCoordinate, "lat", "")
 	e.ID, e.Seq, e.HasSeq = "m1", 9, true
 	name := "Alice"
-	alert := func(kind presence.AlertKind, on, located bool, precision presence.Mode, accuracy float32) []byte {
-		return AppendAlert(nil, &presence.Alert{
+	alert := func(kind model.AlertKind, on, located bool, precision presence.Mode, accuracy float32) []byte {
+		return AppendAlert(nil, &model.Alert{
 			Kind: kind, User: "bob", On: on, TS: 1_790_000_000_123, Place: "school", Name: `St "Mary's"`, Since: 1_789_999_990_000,
 			Located: located, At: geo.Point{Lat: 593293421, Lng: -1}, Precision: precision, Accuracy: accuracy,
 		})
@@ -50,42 +51,42 @@ func TestW5_GoldenFrames(t *testing.T) {
 	frames := map[string][]byte{
 		"connected": AppendConnected(nil, &Connected{
 			ID: "c", User: "alice", Node: "n1", Session: 1_790_000_000_123_456, Now: 1_790_000_000_123,
-			Share:    presence.Share{Mode: presence.None, Until: 1_790_003_600_000, Then: presence.Area},
+			Share:    model.Share{Mode: presence.None, Until: 1_790_003_600_000, Then: presence.Area},
 			Card:     presence.Card{Name: "Alice", Color: "#0c7a70"},
 			Settings: Settings{RadiusM: 8047, ExitRadiusM: 8449.35, FixS: 30, StaleS: 600, PingS: 25, MaxFrameBytes: 65536},
 		}),
-		"people": AppendPeople(nil, []presence.Person{
+		"people": AppendPeople(nil, []model.Person{
 			{User: "bob", Card: presence.Card{Name: "Bob \"Bo\" <b>", Color: "#3b62c4"}}, {User: "carol"},
 		}),
-		"me": AppendMe(nil, &presence.Me{Share: &presence.Share{Mode: presence.None, Then: presence.Area}, Card: presence.CardChange{Name: &name, Color: new(string)}, Rows: []presence.Row{
-			{User: "bob", List: presence.Asking, Removed: true},
-			{User: "bob", List: presence.Friends, Share: presence.Share{Mode: presence.Exact, Until: 1_790_003_600_000, Then: presence.None}},
-			{User: "carol", List: presence.Asked},
-			{User: "dave", List: presence.Blocked},
-			{User: "eve", List: presence.Friends, Removed: true},
+		"me": AppendMe(nil, &model.Me{Share: &model.Share{Mode: presence.None, Then: presence.Area}, Card: model.CardChange{Name: &name, Color: new(string)}, Rows: []model.Row{
+			{User: "bob", List: model.Asking, Removed: true},
+			{User: "bob", List: model.Friends, Share: model.Share{Mode: presence.Exact, Until: 1_790_003_600_000, Then: presence.None}},
+			{User: "carol", List: model.Asked},
+			{User: "dave", List: model.Blocked},
+			{User: "eve", List: model.Friends, Removed: true},
 		}}),
-		"friends": AppendFriends(nil, 3, true, []presence.Near{
+		"friends": AppendFriends(nil, 3, true, []model.Near{
 			{Position: full(), Distance: 1234.56, Bearing: 359.97, Entered: true},
 			{Position: position("carol", -1, 0), Distance: 0, Bearing: 90},
-		}, []presence.Gone{{User: "dave", Reason: presence.Silent}, {User: "eve", Reason: presence.Unfriended}}),
+		}, []model.Gone{{User: "dave", Reason: model.Silent}, {User: "eve", Reason: model.Unfriended}}),
 		"friends_empty":   AppendFriends(nil, 4, false, nil, nil),
 		"ack":             AppendAck(nil, MaxSeq, 30),
 		"error":           AppendError(nil, e),
 		"ok":              AppendOK(nil, "a\"b"),
 		"ok_without_id":   AppendOK(nil, ""),
-		"request":         AppendNotice(nil, presence.Notice{Kind: presence.Requested, User: "bob"}),
-		"friend_accepted": AppendNotice(nil, presence.Notice{Kind: presence.Accepted, User: "bob"}),
-		"friend_removed":  AppendNotice(nil, presence.Notice{Kind: presence.Removed, User: "bob"}),
+		"request":         AppendNotice(nil, model.Notice{Kind: model.Requested, User: "bob"}),
+		"friend_accepted": AppendNotice(nil, model.Notice{Kind: model.Accepted, User: "bob"}),
+		"friend_removed":  AppendNotice(nil, model.Notice{Kind: model.Removed, User: "bob"}),
 		"expiring":        AppendExpiring(nil),
 		"ping":            AppendPing(nil),
 		"drain":           AppendDrain(nil, 1500, "maintenance"),
 		"ok_sos":          AppendSOSReach(nil, "s1", 0, -1),
-		"place_arrived":   alert(presence.PlaceAlert, true, true, presence.Exact, 5),
-		"place_left":      alert(presence.PlaceAlert, false, false, presence.Exact, 0),
-		"sos_exact":       alert(presence.SOSAlert, true, true, presence.Exact, 8.54),
-		"sos_area":        alert(presence.SOSAlert, true, true, presence.Area, 0),
-		"sos_unlocated":   alert(presence.SOSAlert, true, false, presence.Exact, 5),
-		"sos_off":         alert(presence.SOSAlert, false, true, presence.Exact, 5),
+		"place_arrived":   alert(model.PlaceAlert, true, true, presence.Exact, 5),
+		"place_left":      alert(model.PlaceAlert, false, false, presence.Exact, 0),
+		"sos_exact":       alert(model.SOSAlert, true, true, presence.Exact, 8.54),
+		"sos_area":        alert(model.SOSAlert, true, true, presence.Area, 0),
+		"sos_unlocated":   alert(model.SOSAlert, true, false, presence.Exact, 5),
+		"sos_off":         alert(model.SOSAlert, false, true, presence.Exact, 5),
 	}
 	for name, frame := range frames {
 		parse(t, frame)
@@ -110,7 +111,7 @@ func TestW5_EntriesSayWhatWentIn(t *testing.T) {
 		p.Heading = float32(rapid.Float64Range(0, 359.9999).Draw(t, "heading"))
 		p.Speed = float32(rapid.Float64Range(0, MaxSpeed).Draw(t, "speed"))
 		p.Accuracy = float32(rapid.Float64Range(0.1, MaxAccuracy).Draw(t, "acc"))
-		n := presence.Near{
+		n := model.Near{
 			Position: p, Distance: float32(rapid.Float64Range(0, 2.1e7).Draw(t, "distance")),
 			Bearing: float32(rapid.Float64Range(0, 359.9999).Draw(t, "bearing")), Entered: rapid.Bool().Draw(t, "entered"),
 		}
@@ -152,10 +153,10 @@ func TestW5_StringsAreEscaped(t *testing.T) {
 func TestW6_TheSharedPartIsEncodedOnce(t *testing.T) {
 	p := full()
 	require.True(t, FirstEncoding(p))
-	first := string(AppendNear(nil, &presence.Near{Position: p, Distance: 1}))
+	first := string(AppendNear(nil, &model.Near{Position: p, Distance: 1}))
 	require.False(t, FirstEncoding(p))
 	p.Speed = 99 // a real Position is immutable; this shows that it is not looked at again
-	require.Equal(t, first, string(AppendNear(nil, &presence.Near{Position: p, Distance: 1})))
+	require.Equal(t, first, string(AppendNear(nil, &model.Near{Position: p, Distance: 1})))
 }
 
 func TestPages(t *testing.T) {
@@ -169,8 +170,8 @@ func TestPages(t *testing.T) {
 		{99, 150, [][2]int{{99, 1}, {0, 100}, {0, 49}}},
 	} {
 		var got [][2]int
-		Pages(&presence.Change{Full: true, Near: make([]presence.Near, row.near), Gone: make([]presence.Gone, row.gone)},
-			func(full bool, near []presence.Near, gone []presence.Gone) {
+		Pages(&model.Change{Full: true, Near: make([]model.Near, row.near), Gone: make([]model.Gone, row.gone)},
+			func(full bool, near []model.Near, gone []model.Gone) {
 				require.Equal(t, len(got) == 0, full)
 				got = append(got, [2]int{len(near), len(gone)})
 			})
@@ -179,9 +180,9 @@ func TestPages(t *testing.T) {
 }
 
 func BenchmarkEncodeFriends40(b *testing.B) {
-	near := make([]presence.Near, 40)
+	near := make([]model.Near, 40)
 	for i := range near {
-		near[i] = presence.Near{Position: full(), Distance: float32(i) * 100.3, Bearing: float32(i)}
+		near[i] = model.Near{Position: full(), Distance: float32(i) * 100.3, Bearing: float32(i)}
 	}
 	buf := AppendFriends(nil, 1, false, near, nil)
 	b.ReportAllocs()

@@ -3,6 +3,7 @@ package wire
 import (
 	"encoding/json"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -54,7 +55,7 @@ type AlertEvent struct {
 type AlertData struct {
 	User  presence.PublicID `json:"user" example:"ann"`
 	N     uint64            `json:"n" doc:"Rises, with gaps, with each alert of this user"`
-	Place presence.PlaceID  `json:"place,omitempty" example:"home" doc:"The id of the place; not in user.sos"`
+	Place model.PlaceID     `json:"place,omitempty" example:"home" doc:"The id of the place; not in user.sos"`
 	Name  string            `json:"name,omitempty" example:"Home" doc:"The name of the place; not in user.sos"`
 	On    *bool             `json:"on,omitempty" doc:"Whether the SOS has begun or ended; only in user.sos"`
 }

@@ -3,11 +3,12 @@ package wire
 import (
 	"strconv"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // AppendFar appends one `far` frame, of at most PageEntries entries.
-func AppendFar(b []byte, full bool, far []presence.Near, gone []presence.Gone) []byte {
+func AppendFar(b []byte, full bool, far []model.Near, gone []model.Gone) []byte {
 	b = strconv.AppendBool(append(b, `{"type":"far","full":`...), full)
 	b = append(b, `,"far":[`...)
 	for i := range far {
@@ -21,7 +22,7 @@ func AppendFar(b []byte, full bool, far []presence.Near, gone []presence.Gone) [
 			b = appendNumber(b, `,"distance_m":`, float64(n.Distance), 1)
 			b = appendScaled(append(b, `,"bearing_deg":`...), tenths(n.Bearing), 1)
 		}
-		b = append(appendNumber(b, `,"error_m":`, presence.FarError(n), 1), '}')
+		b = append(appendNumber(b, `,"error_m":`, model.FarError(n), 1), '}')
 	}
 	b = append(b, `],"gone":[`...)
 	for i, g := range gone {
@@ -29,7 +30,7 @@ func AppendFar(b []byte, full bool, far []presence.Near, gone []presence.Gone) [
 			b = append(b, ',')
 		}
 		reason := g.Reason.String()
-		if g.Reason == presence.Away { // across the radius, which from here is inwards
+		if g.Reason == model.Away { // across the radius, which from here is inwards
 			reason = "near"
 		}
 		b = appendPlain(b, `{"user":"`, string(g.User))

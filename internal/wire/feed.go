@@ -3,11 +3,11 @@ package wire
 import (
 	"strconv"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // AppendFeedPosition appends a message of the location feed.
-func AppendFeedPosition(b []byte, p *presence.FeedPosition) []byte {
+func AppendFeedPosition(b []byte, p *model.FeedPosition) []byte {
 	b = appendPlain(b, `{"user":"`, p.Name)
 	b = appendScaled(append(b, `,"lat":`...), int64(p.At.Lat), coordinateDecimals)
 	b = appendScaled(append(b, `,"lng":`...), int64(p.At.Lng), coordinateDecimals)

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,7 +18,7 @@ const (
 	MaxAltitude = 1_000_000                         // m, up or down; beyond it the field is dropped
 	// MaxAccuracy is the largest, in metres. A larger one says no more, so it is lowered
 	// to this instead of being dropped: the fix stays one that decides nothing.
-	MaxAccuracy = presence.MaxAccuracy
+	MaxAccuracy = model.MaxAccuracy
 )
 
 // FixField is a member of a fix.
@@ -66,7 +67,7 @@ type Checker struct {
 
 // Fix checks r and returns it as what goes into history, or says why it is
 // refused: bad_field, bad_coordinate or bad_time, with the field.
-func (c Checker) Fix(r *RawFix) (presence.Fix, *Error) {
+func (c Checker) Fix(r *RawFix) (model.Fix, *Error) {
 	f, err := c.fix(r)
 	if err != nil && r.Has&FixSeq != 0 {
 		err.Seq, err.HasSeq = r.Seq, true
@@ -87,8 +88,8 @@ func (r *RawFix) place() (geo.Point, *Error) {
 	return at, NewError(BadCoordinate, field.Name(), "")
 }
 
-func (c Checker) fix(r *RawFix) (presence.Fix, *Error) {
-	var f presence.Fix
+func (c Checker) fix(r *RawFix) (model.Fix, *Error) {
+	var f model.Fix
 	if err := r.wellTyped(c.SeqRequired); err != nil {
 		return f, err
 	}
@@ -129,7 +130,7 @@ func (r *RawFix) wellTyped(seqRequired bool) *Error {
 	return nil
 }
 
-func (c Checker) time(r *RawFix, f *presence.Fix) *Error {
+func (c Checker) time(r *RawFix, f *model.Fix) *Error {
 	if r.Has&FixTS == 0 {
 		f.TS = c.Now
 		return nil
@@ -142,13 +143,13 @@ func (c Checker) time(r *RawFix, f *presence.Fix) *Error {
 	}
 	f.Sent = presence.Millis(r.TS)
 	f.TS = f.Sent
-	if f.Sent > c.Now+presence.Ahead {
+	if f.Sent > c.Now+model.Ahead {
 		f.TS = c.Now
 	}
 	return nil
 }
 
-func (r *RawFix) measurements(f *presence.Fix) {
+func (r *RawFix) measurements(f *model.Fix) {
 	f.Accuracy = r.kept(FixAcc, r.Acc, r.Acc > 0)
 	if f.Accuracy > MaxAccuracy || r.Has&FixAcc != 0 && r.Acc < 0 { // below 0: phones mean that the position is not valid
 		f.Accuracy = MaxAccuracy

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -85,7 +86,7 @@ func TestW4_MeasurementsThatCannotBeTrueAreDropped(t *testing.T) {
 	for _, row := range []struct {
 		member string
 		want   float64
-		of     func(*presence.Fix) float32
+		of     func(*model.Fix) float32
 	}{
 		{`"acc":0`, unset, acc},
 		{`"acc":-5`, MaxAccuracy, acc},
@@ -122,11 +123,11 @@ func TestW4_MeasurementsThatCannotBeTrueAreDropped(t *testing.T) {
 	require.True(t, coarse.Coarse(), "an accuracy beyond all bounds decides nothing")
 }
 
-func acc(f *presence.Fix) float32      { return f.Accuracy }
-func speed(f *presence.Fix) float32    { return f.Speed }
-func heading(f *presence.Fix) float32  { return f.Heading }
-func battery(f *presence.Fix) float32  { return f.Battery }
-func altitude(f *presence.Fix) float32 { return f.Altitude }
+func acc(f *model.Fix) float32      { return f.Accuracy }
+func speed(f *model.Fix) float32    { return f.Speed }
+func heading(f *model.Fix) float32  { return f.Heading }
+func battery(f *model.Fix) float32  { return f.Battery }
+func altitude(f *model.Fix) float32 { return f.Altitude }
 
 func TestW4_WhateverIsAccepted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -141,7 +142,7 @@ func TestW4_WhateverIsAccepted(t *testing.T) {
 		if err != nil {
 			return
 		}
-		if !fix.At.Valid() || fix.TS > serverNow+presence.Ahead || fix.Heading < 0 || fix.Heading >= 360 || math.IsInf(float64(fix.Accuracy), 0) {
+		if !fix.At.Valid() || fix.TS > serverNow+model.Ahead || fix.Heading < 0 || fix.Heading >= 360 || math.IsInf(float64(fix.Accuracy), 0) {
 			t.Fatalf("%+v", r.Has)
 		}
 	})

@@ -3,6 +3,7 @@ package wire
 import (
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -72,7 +73,7 @@ type Frame struct {
 	ID   string // to be echoed; "" = none
 
 	Token    string            // connect, token
-	Device   presence.DeviceID // connect
+	Device   model.DeviceID    // connect
 	RadiusM  float64           // connect, radius: metres; NaN = not given (connect only)
 	Self     bool              // connect: send `self` frames
 	Rooms    bool              // connect: enter all rooms that the user belongs to; join: only if it is one of them
@@ -95,7 +96,7 @@ type Frame struct {
 	EndMatches bool // strangers
 
 	// Stranger is whom a friend frame is about that has no User.
-	Stranger presence.StrangerID
+	Stranger model.StrangerID
 	Greeter  presence.PublicID // replaces Stranger: the user of a greeting
 
 	AbsentEvents bool // connect: send `absent` events of rooms

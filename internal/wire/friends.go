@@ -3,6 +3,7 @@ package wire
 import (
 	"bytes"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -11,7 +12,7 @@ const PageEntries = 100
 
 // AppendFriends appends one `friends` frame. More than PageEntries entries
 // belong into several: see Pages.
-func AppendFriends(b []byte, v uint64, full bool, near []presence.Near, gone []presence.Gone) []byte {
+func AppendFriends(b []byte, v uint64, full bool, near []model.Near, gone []model.Gone) []byte {
 	b, s := reserve(b)
 	n := s.count(s.text(s.text(0, `{"type":"friends`), `","v":`), v)
 	if full {
@@ -40,7 +41,7 @@ func AppendFriends(b []byte, v uint64, full bool, near []presence.Near, gone []p
 
 // Pages calls yield with each frame's worth of c: at most PageEntries entries,
 // only the first of a full change full.
-func Pages(c *presence.Change, yield func(full bool, near []presence.Near, gone []presence.Gone)) {
+func Pages(c *model.Change, yield func(full bool, near []model.Near, gone []model.Gone)) {
 	near, gone := c.Near, c.Gone
 	for first := true; first || len(near)+len(gone) > 0; first = false {
 		n := min(len(near), PageEntries)
@@ -53,7 +54,7 @@ func Pages(c *presence.Change, yield func(full bool, near []presence.Near, gone 
 // AppendNear appends one entry of a view: distance to 0.1 m, bearing and
 // heading to 0.1°, accuracy to 0.1 m, speed and battery to 0.01. What is not
 // known is left out.
-func AppendNear(b []byte, n *presence.Near) []byte {
+func AppendNear(b []byte, n *model.Near) []byte {
 	if p := n.Position; p.FewViewers {
 		if length, ok := appendUsual(b, n); ok {
 			if FirstEncoding(p) {
@@ -66,7 +67,7 @@ func AppendNear(b []byte, n *presence.Near) []byte {
 }
 
 // appendEntry is AppendNear for any position. A new member also belongs into appendUsual.
-func appendEntry(b []byte, n *presence.Near) []byte {
+func appendEntry(b []byte, n *model.Near) []byte {
 	b, s := reserve(appendShared(b, n.Position))
 	end := s.metres(s.text(0, `,"distance_m":`), rounded(float64(n.Distance)*10))
 	end = s.tenths(s.text(end, `,"bearing_deg":`), tenths(n.Bearing))

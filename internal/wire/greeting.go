@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -30,7 +31,7 @@ func CheckText(field, text string, most int) *Error {
 // SetStranger sets Stranger or Greeter, and reports whether id has the form of either. Greeter
 // may also be the id of a greeting, which has a reserved prefix.
 func (f *Frame) SetStranger(id string) (ok bool) {
-	if f.Stranger, ok = presence.ParseStrangerID(id); ok {
+	if f.Stranger, ok = model.ParseStrangerID(id); ok {
 		f.Greeter = ""
 		return true
 	}
@@ -41,7 +42,7 @@ func (f *Frame) SetStranger(id string) (ok bool) {
 }
 
 // appendGreeting appends the members that describe the sender of a greeting.
-func appendGreeting(b []byte, g *presence.Greeting) []byte {
+func appendGreeting(b []byte, g *model.Greeting) []byte {
 	b = append(b, `,"stranger":true`...)
 	if g == nil {
 		return b

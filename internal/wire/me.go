@@ -3,14 +3,15 @@ package wire
 import (
 	"strconv"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // lists are the members of `me` that hold people, by relation.
-var lists = [...]string{presence.Friends: "friends", presence.Asking: "requests", presence.Asked: "asked", presence.Blocked: "blocked"}
+var lists = [...]string{model.Friends: "friends", model.Asking: "requests", model.Asked: "asked", model.Blocked: "blocked"}
 
 // AppendMe appends one `me` frame. More than PageEntries rows belong into several.
-func AppendMe(b []byte, m *presence.Me) []byte {
+func AppendMe(b []byte, m *model.Me) []byte {
 	b = append(b, `{"type":"me"`...)
 	if m.Share != nil {
 		b = appendShare(b, *m.Share)
@@ -33,15 +34,15 @@ func AppendMe(b []byte, m *presence.Me) []byte {
 	if len(m.Greetings) > 0 {
 		b = appendArray(b, `,"greetings":`, m.Greetings, func(b []byte, id *string) []byte { return appendString(b, *id) })
 	}
-	for list := presence.Friends; int(list) < len(lists); list++ {
+	for list := model.Friends; int(list) < len(lists); list++ {
 		b = appendList(b, list, m.Rows)
 	}
 	return append(b, '}')
 }
 
 // AppendPeople appends one `people` frame, for at most PageEntries.
-func AppendPeople(b []byte, people []presence.Person) []byte {
-	b = appendArray(b, `{"type":"people","people":`, people, func(b []byte, p *presence.Person) []byte {
+func AppendPeople(b []byte, people []model.Person) []byte {
+	b = appendArray(b, `{"type":"people","people":`, people, func(b []byte, p *model.Person) []byte {
 		b = appendPlain(b, `{"user":"`, string(p.User))
 		return append(appendCard(b, p.Card), '}')
 	})
@@ -55,7 +56,7 @@ func appendCard(b []byte, c presence.Card) []byte {
 }
 
 // appendList appends the rows of one list, and nothing if there are none.
-func appendList(b []byte, list presence.Relation, rows []presence.Row) []byte {
+func appendList(b []byte, list model.Relation, rows []model.Row) []byte {
 	began := false
 	for i := range rows {
 		if rows[i].List != list {
@@ -75,12 +76,12 @@ func appendList(b []byte, list presence.Relation, rows []presence.Row) []byte {
 	return b
 }
 
-func appendRow(b []byte, r *presence.Row) []byte {
+func appendRow(b []byte, r *model.Row) []byte {
 	b = appendPlain(b, `{"user":"`, string(r.User))
 	switch {
 	case r.Removed:
 		b = append(b, `,"removed":true`...)
-	case r.List == presence.Friends:
+	case r.List == model.Friends:
 		b = appendShare(b, r.Share)
 		if r.Match {
 			b = append(b, `,"match":true`...)
@@ -94,7 +95,7 @@ func appendRow(b []byte, r *presence.Row) []byte {
 }
 
 // appendShare appends a member `share`.
-func appendShare(b []byte, s presence.Share) []byte {
+func appendShare(b []byte, s model.Share) []byte {
 	b = appendPlain(b, `,"share":{"mode":"`, s.Mode.String())
 	if s.Until != 0 {
 		b = append(b, `,"until":`...)

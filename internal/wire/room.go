@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -46,8 +47,8 @@ func (c *RoomCall) value(s *scanner, m member) (ok bool) {
 	case mCapacity:
 		var n uint64
 		n, ok = s.whole()
-		c.Capacity = int(min(n, presence.MaxCapacity+1))
-		ok = ok && presence.MinCapacity <= c.Capacity && c.Capacity <= presence.MaxCapacity
+		c.Capacity = int(min(n, model.MaxCapacity+1))
+		ok = ok && model.MinCapacity <= c.Capacity && c.Capacity <= model.MaxCapacity
 	case mUses:
 		var n uint64
 		n, ok = s.whole()
@@ -71,7 +72,7 @@ func (c *RoomCall) text(m member, text []byte) (ok bool) {
 			c.Peer = presence.PublicID(text)
 			return err == nil
 		}
-		who, err := presence.ParseGuestID(string(text))
+		who, err := model.ParseGuestID(string(text))
 		c.Peer = presence.PublicID(who)
 		return err == nil
 	case mName:
@@ -150,10 +151,10 @@ func (f *Frame) checkRoom() *Error {
 
 // RoomName checks the name of a room, a pin or a guest, and returns it as it is shown.
 func RoomName(s string) (string, *Error) {
-	if utf8.RuneCountInString(s) > presence.MaxName {
+	if utf8.RuneCountInString(s) > model.MaxName {
 		return "", NewError(TooLarge, "name", "name has more than 64 characters.")
 	}
-	name, err := presence.ParseName(s)
+	name, err := model.ParseName(s)
 	if err != nil {
 		return "", NewError(BadField, "name", "name: "+err.Error()+".")
 	}
@@ -167,7 +168,7 @@ func (c *RoomCall) named() (bad *Error) {
 
 func (c *RoomCall) tooLong(op string) *Error {
 	switch {
-	case utf8.RuneCountInString(c.Key) > presence.MaxName:
+	case utf8.RuneCountInString(c.Key) > model.MaxName:
 		return NewError(TooLarge, "key", "key has more than 64 characters.")
 	case op == "send" && len(c.Text) > MaxText:
 		return NewError(TooLarge, "text", "text has more than 4096 bytes.")

@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"strconv"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // AppendRoomNews appends one `room` frame. What many clients are told is encoded once.
-func AppendRoomNews(b []byte, n *presence.RoomNews) []byte {
-	if n.Event == presence.RoomState || n.Event == presence.RoomSignal { // for one client only
+func AppendRoomNews(b []byte, n *model.RoomNews) []byte {
+	if n.Event == model.RoomState || n.Event == model.RoomSignal { // for one client only
 		return appendRoomNews(b, n)
 	}
 	if done := n.Encoded.Load(); done != nil {
@@ -22,56 +23,56 @@ func AppendRoomNews(b []byte, n *presence.RoomNews) []byte {
 	return b
 }
 
-func appendRoomNews(b []byte, n *presence.RoomNews) []byte {
+func appendRoomNews(b []byte, n *model.RoomNews) []byte {
 	b = appendRoomHead(b, n.Room, n.Event)
 	switch n.Event {
-	case presence.RoomState:
+	case model.RoomState:
 		b = appendUint(b, `,"v":`, n.V)
 		b = appendRoomView(b, n.State)
-	case presence.PeerCame:
+	case model.PeerCame:
 		b = appendUint(b, `,"v":`, n.V)
 		b = AppendRoomPeer(append(b, `,"peer":`...), n.Peer)
-	case presence.PeerLeft:
+	case model.PeerLeft:
 		b = appendUint(b, `,"v":`, n.V)
 		b = appendPlain(b, `,"user":"`, string(n.User))
 		b = appendPlain(b, `,"reason":"`, n.Why.String())
 		if n.Peer != nil {
 			b = AppendRoomPeer(append(b, `,"absent":`...), n.Peer)
 		}
-	case presence.AbsentChanged:
+	case model.AbsentChanged:
 		b = AppendRoomPeer(append(b, `,"absent":`...), n.Peer)
-	case presence.PeersMoved:
+	case model.PeersMoved:
 		return AppendRoomPositions(b, n.Positions)
-	case presence.RoomSaid:
+	case model.RoomSaid:
 		b = appendMessage(append(b, ','), n.Message)
-	case presence.RoomSignal:
+	case model.RoomSignal:
 		b = appendPlain(b, `,"user":"`, string(n.User))
 		b = append(append(b, `,"data":`...), n.Data...)
-	case presence.SpotsChanged:
+	case model.SpotsChanged:
 		b = appendUint(b, `,"v":`, n.V)
 		b = appendArray(b, `,"pins":`, n.Spots, appendSpot)
-	case presence.RoomMoved:
+	case model.RoomMoved:
 		b = appendUint(b, `,"v":`, n.V)
-	case presence.RoomEnding:
+	case model.RoomEnding:
 		b = appendUint(b, `,"until":`, uint64(n.Until))
-	case presence.RoomClosed:
+	case model.RoomClosed:
 		b = appendPlain(b, `,"reason":"`, n.Why.String())
 	}
 	return append(b, '}')
 }
 
-func appendRoomHead(b []byte, room presence.RoomID, event presence.RoomEvent) []byte {
+func appendRoomHead(b []byte, room presence.RoomID, event model.RoomEvent) []byte {
 	b = appendPlain(b, `{"type":"room","room":"`, string(room))
 	return appendPlain(b, `,"event":"`, event.String())
 }
 
 // AppendRoomMoves appends one `room` frame with positions.
-func AppendRoomMoves(b []byte, room presence.RoomID, all []presence.RoomPosition) []byte {
-	return AppendRoomPositions(appendRoomHead(b, room, presence.PeersMoved), all)
+func AppendRoomMoves(b []byte, room presence.RoomID, all []model.RoomPosition) []byte {
+	return AppendRoomPositions(appendRoomHead(b, room, model.PeersMoved), all)
 }
 
 // AppendRoomPositions appends the member peers of a `positions` event, and its end.
-func AppendRoomPositions(b []byte, all []presence.RoomPosition) []byte {
+func AppendRoomPositions(b []byte, all []model.RoomPosition) []byte {
 	b = append(b, `,"peers":[`...)
 	for i := range all {
 		if i > 0 {
@@ -97,7 +98,7 @@ func AppendRoomPeer(b []byte, p *presence.RoomPeer) []byte {
 	return append(appendPlain(b, `,"role":"`, p.Role.String()), '}')
 }
 
-func appendRoomView(b []byte, s *presence.RoomView) []byte {
+func appendRoomView(b []byte, s *model.RoomView) []byte {
 	b = appendUint(b, `,"n":`, s.N)
 	b = appendString(append(b, `,"name":`...), s.Name)
 	b = appendPlain(b, `,"role":"`, s.Role.String())
@@ -130,7 +131,7 @@ func appendMessage(b []byte, m *presence.RoomMessage) []byte {
 	return b
 }
 
-func appendSpot(b []byte, s *presence.Spot) []byte {
+func appendSpot(b []byte, s *model.Spot) []byte {
 	b = appendString(append(b, `{"key":`...), s.Key)
 	b = appendScaled(append(b, `,"lat":`...), int64(s.At.Lat), coordinateDecimals)
 	b = appendScaled(append(b, `,"lng":`...), int64(s.At.Lng), coordinateDecimals)

@@ -3,11 +3,11 @@ package wire
 import (
 	"strconv"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // AppendSelf appends a `self` frame.
-func AppendSelf(b []byte, s *presence.Self) []byte {
+func AppendSelf(b []byte, s *model.Self) []byte {
 	b = append(b, `{"type":"self"`...)
 	if s.Position == nil {
 		return append(b, '}')

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -41,7 +42,7 @@ func (f *Frame) checkStrangers() *Error {
 	if f.Card != nil {
 		var card bytes.Buffer
 		_ = json.Compact(&card, []byte(*f.Card)) // the scanner has checked it
-		if card.Len() > presence.MaxStrangerCard {
+		if card.Len() > model.MaxStrangerCard {
 			return NewError(TooLarge, "card", "card has more than 512 bytes as JSON; shorten it.")
 		}
 		if *f.Card = card.String(); *f.Card == "{}" {
@@ -52,7 +53,7 @@ func (f *Frame) checkStrangers() *Error {
 	if f.has&mName == 0 {
 		return nil
 	}
-	name, err := presence.ParseName(f.Call.Name)
+	name, err := model.ParseName(f.Call.Name)
 	if err != nil {
 		return NewError(BadField, "name", "name is invalid: "+err.Error()+".")
 	}
@@ -64,8 +65,8 @@ func (f *Frame) checkStrangers() *Error {
 const defaultOptIn, longestOptIn = 3600, 86_400
 
 // MeetingChange returns what a strangers frame asks for at now.
-func (f *Frame) MeetingChange(now presence.Millis) (presence.MeetingChange, *Error) {
-	c, seconds := presence.MeetingChange{Name: f.Name, EndMatches: f.EndMatches}, f.ForS
+func (f *Frame) MeetingChange(now presence.Millis) (model.MeetingChange, *Error) {
+	c, seconds := model.MeetingChange{Name: f.Name, EndMatches: f.EndMatches}, f.ForS
 	if math.IsNaN(seconds) {
 		seconds = defaultOptIn
 	}
@@ -79,13 +80,13 @@ func (f *Frame) MeetingChange(now presence.Millis) (presence.MeetingChange, *Err
 }
 
 // AppendStrangers appends a `strangers` frame: what changes to make it what l says.
-func AppendStrangers(b []byte, v uint64, full bool, l *presence.Lookout, near []presence.Stranger, gone []presence.StrangerID) []byte {
+func AppendStrangers(b []byte, v uint64, full bool, l *model.Lookout, near []model.Stranger, gone []model.StrangerID) []byte {
 	b = append(b, `{"type":"strangers","v":`...)
 	b = strconv.AppendUint(b, v, 10)
 	b = append(b, `,"full":`...)
 	b = strconv.AppendBool(b, full)
 	b = appendArray(b, `,"near":`, near, appendStranger)
-	b = appendArray(b, `,"gone":`, gone, func(b []byte, id *presence.StrangerID) []byte {
+	b = appendArray(b, `,"gone":`, gone, func(b []byte, id *model.StrangerID) []byte {
 		return appendPlain(b, `"`, id.String())
 	})
 	return append(appendLookout(b, l), '}')
@@ -93,7 +94,7 @@ func AppendStrangers(b []byte, v uint64, full bool, l *presence.Lookout, near []
 
 // AppendLookoutPage appends page n of the list as the body of an HTTP response. `more` is the next page's number,
 // followed by a dot and a digest of the earlier pages.
-func AppendLookoutPage(b []byte, l *presence.Lookout, n int) []byte {
+func AppendLookoutPage(b []byte, l *model.Lookout, n int) []byte {
 	near, more := l.Near, l.Pages != nil
 	if n > 0 {
 		if near = nil; more {
@@ -108,7 +109,7 @@ func AppendLookoutPage(b []byte, l *presence.Lookout, n int) []byte {
 }
 
 // appendLookout appends what l says besides who is there.
-func appendLookout(b []byte, l *presence.Lookout) []byte {
+func appendLookout(b []byte, l *model.Lookout) []byte {
 	b = strconv.AppendInt(append(b, `,"min_people":`...), int64(l.MinPeople), 10)
 	b = appendSide(b, l.Side)
 	if !l.On {
@@ -130,7 +131,7 @@ func appendLookout(b []byte, l *presence.Lookout) []byte {
 
 // appendSide appends cell_m, unless it has the default.
 func appendSide(b []byte, side int) []byte {
-	if side > presence.FineSide {
+	if side > model.FineSide {
 		b = strconv.AppendInt(append(b, `,"cell_m":`...), int64(side), 10)
 	}
 	return b
@@ -144,7 +145,7 @@ func appendAlias(b []byte, name, card string) []byte {
 	return b
 }
 
-func appendStranger(b []byte, s *presence.Stranger) []byte {
+func appendStranger(b []byte, s *model.Stranger) []byte {
 	b = appendPlain(b, `{"id":"`, s.ID.String())
 	b = appendAlias(b, s.Name, s.Card)
 	b = appendPlain(b, `,"bucket":"`, s.Bucket.String())

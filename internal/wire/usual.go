@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -18,7 +19,7 @@ const (
 // appendUsual writes what appendEntry does, for a live, exact position whose values are in
 // their usual ranges. It is faster because it makes almost no calls. It returns the new length
 // of b, or false for any other position or if b is short of capacity.
-func appendUsual(b []byte, n *presence.Near) (length int, ok bool) {
+func appendUsual(b []byte, n *model.Near) (length int, ok bool) {
 	p := n.Position
 	start := len(b) + len(`{"user":"`) + len(p.User)
 	if p.State != presence.Live || p.Precision != presence.Exact || uint64(p.TS-1e12) >= 9e12 || cap(b)-start < len(spare{}) ||

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -42,7 +43,7 @@ func TestW5_UsualEntriesEqualTheGeneralOnes(t *testing.T) {
 		if rng.IntN(8) == 0 {
 			p.State, p.Precision = presence.State(rng.IntN(4)), presence.Mode(rng.IntN(2))
 		}
-		n := &presence.Near{Position: p, Distance: value([]float32{1000, 999_001}[rng.IntN(2)]), Bearing: value(360), Entered: rng.IntN(2) == 0}
+		n := &model.Near{Position: p, Distance: value([]float32{1000, 999_001}[rng.IntN(2)]), Bearing: value(360), Entered: rng.IntN(2) == 0}
 		b := append(buffer[:0:1+rng.IntN(len(buffer))], '[')
 		got := string(AppendNear(b, n))
 		require.False(t, FirstEncoding(p))

@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Alice commutes while her home changes and is killed. The webhook is down meanwhile, so
@@ -89,7 +89,7 @@ func TestAlerts_AnSOSNeedsNoHome(t *testing.T) {
 	r.as("alice", 0).connect("phone").at(100)
 	bob.sees("alice", 100)
 	device := decodeAs[struct{ Key string }](t, alice.ok(http.MethodPost, "/v1/me/devices", msg{"device": "app"}))
-	active := func() []presence.Alert {
+	active := func() []model.Alert {
 		all, err := r.db.ActiveSOS(t.Context(), r.id("bob"), 1)
 		require.NoError(t, err)
 		return all
@@ -116,7 +116,7 @@ func TestAlerts_ClientsReconnectIfTheirNodeMissedAnSOS(t *testing.T) {
 	alice := r.as("alice", 0).connect("phone").at(0)
 	alice.sees("carol", 0) // her catch-up is over
 	miss(fmt.Sprintf("INSERT INTO sos VALUES (%d, 1, '', '', '')", r.id("bob")))
-	require.EqualValues(t, presence.Overloaded, alice.closed())
+	require.EqualValues(t, model.Overloaded, alice.closed())
 	bob.first("closed")
 	alice = r.as("alice", 0).connect("phone")
 	alice.first("sos")

@@ -15,9 +15,10 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const (
@@ -223,7 +224,7 @@ func TestA1_A2_ActorsFollowMembership(t *testing.T) {
 
 type nowhere struct{}
 
-func (nowhere) Owner(uint64) presence.Node { return 0 }
+func (nowhere) Owner(uint64) mesh.Node { return 0 }
 
 func TestOpen_RefusesWrongOptions(t *testing.T) {
 	t.Parallel()
@@ -242,7 +243,7 @@ func TestOpen_RefusesWrongOptions(t *testing.T) {
 		"needs a Window":                        func(o *node.Options) { o.Kinds[0].Spec.Policy.Restart = host.Permanent },
 		"node.Options.Messages":                 func(o *node.Options) { o.Messages["probe"] = probeActor{} },
 		"register each request type once": func(o *node.Options) {
-			o.Services = func(s *host.Services) { host.HandleCast(s, func(*presence.FeedPosition) {}) }
+			o.Services = func(s *host.Services) { host.HandleCast(s, func(*model.FeedPosition) {}) }
 		},
 	} {
 		opt := quiet()

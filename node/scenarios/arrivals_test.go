@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
@@ -51,10 +52,10 @@ func (r *schoolRun) millis() int64 { return r.now.now().UnixMilli() }
 func (r *schoolRun) addSchool() {
 	r.ask("bob", http.MethodPut, "/v1/me/places/school", msg{"name": "School", "lat": latNorth(bobsSchool), "lng": 13.4, "radius_m": 100})
 	r.syncChanges()
-	eventually(r.t, func() bool { return r.fence().Side == presence.Outside })
+	eventually(r.t, func() bool { return r.fence().Side == model.Outside })
 }
 
-func (r *schoolRun) fence() presence.Fence {
+func (r *schoolRun) fence() model.Fence {
 	list, err := r.nodes()[0].Store.Watchlist(r.t.Context(), r.id("bob"))
 	require.NoError(r.t, err)
 	return list.Fences[0]
@@ -69,7 +70,7 @@ func (r *schoolRun) report(device string, ts int64, metres float64) {
 // He first reports from where he is, since a departure is told only to those who have seen the stay.
 func (r *schoolRun) cross() (ts int64) {
 	from, to := float64(bobsHome), float64(bobsSchool)
-	if r.fence().Side == presence.Inside {
+	if r.fence().Side == model.Inside {
 		from, to = to, from
 	}
 	for _, metres := range []float64{from + float64(r.seq%7), to} {
@@ -77,7 +78,7 @@ func (r *schoolRun) cross() (ts int64) {
 		ts = r.millis()
 		r.report("phone", ts, metres)
 	}
-	eventually(r.t, func() bool { return (r.fence().Side == presence.Inside) == (to == bobsSchool) })
+	eventually(r.t, func() bool { return (r.fence().Side == model.Inside) == (to == bobsSchool) })
 	r.later(time.Second)
 	return ts
 }
@@ -289,7 +290,7 @@ func TestArrivals_APendingOneIsFromBeforeTheChoice(t *testing.T) {
 				r.later(time.Minute)
 				c.do(r)
 				r.later(10 * time.Minute)
-				eventually(t, func() bool { return r.fence().Side == presence.Inside })
+				eventually(t, func() bool { return r.fence().Side == model.Inside })
 				require.Empty(t, r.listed("ann"))
 				require.Len(t, r.listed("bob"), c.own)
 			})

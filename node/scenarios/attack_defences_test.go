@@ -26,8 +26,8 @@ const (
 	pickFile     = "actors/user/picks.go"
 	mirrorFile   = "actors/cell/mirror.go"
 	cellFile     = "actors/cell/state.go"
-	rulesFile    = "presence/strangers.go"
-	idFile       = "presence/strangerid.go"
+	rulesFile    = "internal/model/strangers.go"
+	idFile       = "internal/model/strangerid.go"
 	serviceFile  = "internal/node/listings/listings.go"
 	lookoutsSQL  = "internal/store/internal/sqlstore/strangers.go"
 	listingsSQL  = "internal/store/internal/sqlstore/listings.go"
@@ -37,7 +37,7 @@ const (
 
 // Edits that several defences share.
 var (
-	exactly   = edit{listingFile, "return «rules.Snap(t.area.shown.At)», presence", "t.at"}
+	exactly   = edit{listingFile, "return «rules.Snap(t.area.shown.At)», model", "t.at"}
 	anyCell   = edit{serviceFile, "«s.rules.Snap(p.At) != p.At»", "false"}
 	anyChoice = edit{listingsSQL, `«"CASE WHEN m.chosen <= ?2 THEN m."»`, `"CASE WHEN true THEN m."`}
 	anyCount  = edit{pickFile, "few := «o.rules.MinPeople»", "1"}
@@ -49,7 +49,7 @@ var defences = []defence{
 	{"places are told as cells", "P2", []edit{exactly}},
 	{"lists are in the order of a hash", "P2", []edit{
 		exactly,
-		{rulesFile, "geo.Distance(a, «b»)/apartStep", "AreaGrid.Snap(b)"},
+		{rulesFile, "geo.Distance(a, «b»)/apartStep", "presence.AreaGrid.Snap(b)"},
 		{mirrorFile, "return «cmp.Compare(a.Bucket, b.Bucket)»", "cmp.Compare(geo.Distance(v.from, a.At), geo.Distance(v.from, b.At))"},
 		{pickFile, "return «cmp.Compare(a.Place-own, b.Place-own)»", "0"},
 		{pickFile, "«bytes.Compare(a.ID[:], b.ID[:])»", "0"},
@@ -68,7 +68,7 @@ var defences = []defence{
 	{"a card waits for the tick", "Card", []edit{anyChoice}},
 	{"an empty list says nothing of others", "Status", []edit{anyCount}},
 
-	{"wide cells hide the fine ones", "Wide_OneCell", []edit{{rulesFile, "p = AreaGrid.Snap(p); «s.Wide»", "false"}}},
+	{"wide cells hide the fine ones", "Wide_OneCell", []edit{{rulesFile, "p = presence.AreaGrid.Snap(p); «s.Wide»", "false"}}},
 	{"noise does not change a wide cell", "Wide_Edge", []edit{{listingFile, "«rules.Covers(d.cell, p.At, p.Accuracy)»", "false"}}},
 	{"cells of another size are not listed", "Sizes_OneAfterTheOther", []edit{anyCell}},
 	{"lists are empty while sizes differ", "Sizes_InOneCluster", []edit{{serviceFile, "«s.Members != nil && s.Members.MixedCells()»", "false"}}},

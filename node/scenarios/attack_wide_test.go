@@ -9,11 +9,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
-var wideRules = presence.Strangers{Wide: true}
+var wideRules = model.Strangers{Wide: true}
 
 func wideCentre(t *testing.T) geo.Point { return geo.NewGrid(4000).Snap(point(t, 37.5, 127)) }
 

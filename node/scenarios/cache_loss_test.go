@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // A failover of Redis can bring back the entry of a home that the user has left. A missing
@@ -23,7 +23,7 @@ func TestCacheLoss_RequestsFindTheOnlyHome(t *testing.T) {
 			"missing": tw.cluster.FlushRedis,
 			"outdated": func() {
 				tw.cluster.FlushRedis()
-				_, ours, err := cache.Claim(t.Context(), presence.Entry{User: "alice", Session: 1}, nil)
+				_, ours, err := cache.Claim(t.Context(), model.Entry{User: "alice", Session: 1}, nil)
 				require.NoError(t, err)
 				require.True(t, ours)
 			},

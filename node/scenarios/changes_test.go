@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/node/nodetest"
@@ -26,7 +27,7 @@ type watched struct {
 	name, viewerName presence.PublicID
 	id, viewerID     presence.UserID
 	owner, viewer    *rawClient
-	browser          presence.DeviceID // the viewer's
+	browser          model.DeviceID // the viewer's
 }
 
 // restrictions are the changes after which the viewer gets no exact position. told waits until
@@ -60,7 +61,7 @@ func ownerGets(frame string) func(*watched) { return func(w *watched) { w.owner.
 func ownerIsGone(w *watched) { eventually(w.viewer.t, w.viewer.sawGone) }
 
 func viewerIsSignedOut(w *watched) {
-	require.EqualValues(w.viewer.t, presence.Unauthorized, w.viewer.closed())
+	require.EqualValues(w.viewer.t, model.Unauthorized, w.viewer.closed())
 }
 
 // newChangesTown is three nodes, each with its own connection to PostgreSQL.
@@ -210,7 +211,7 @@ func TestChanges_LostByAFailover(t *testing.T) {
 	pgtest.Exec(t, string(r.cfg.Store.URL), `UPDATE "user" SET until = 0, then_mode = 0, rev = 0; UPDATE counter SET value = value - 1 WHERE name = 'rev';
 		DELETE FROM change_log WHERE number = (SELECT max(number) FROM change_log)`)
 	require.NoError(t, r.slots[0].Accounts.Share(t.Context(), w.id, "", presence.None, 0, nil))
-	require.EqualValues(t, presence.Moved, w.owner.closed())
+	require.EqualValues(t, model.Moved, w.owner.closed())
 	r.syncChanges()
 	r.as("ann", 0).connect("phone").at(222).first("ack")
 	viewer := r.as(string(w.viewerName), 1).connect("phone").at(0)
@@ -253,5 +254,5 @@ func TestChanges_ARestoreLosesOnlyNewUsers(t *testing.T) {
 	tw.as("ben", anyNode).at(200)
 	ana.sees("ben", 200)
 	require.Len(t, tw.as("ana", anyNode).near(), 1)
-	require.EqualValues(t, presence.Moved, stranger.closed())
+	require.EqualValues(t, model.Moved, stranger.closed())
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -30,8 +31,8 @@ type dayWorld struct {
 	lines   []string
 
 	annID     presence.UserID
-	rules     map[presence.DeviceID]string // the last line of noteRules about each device
-	explained int                          // the length of lines at the last noteRules
+	rules     map[model.DeviceID]string // the last line of noteRules about each device
+	explained int                       // the length of lines at the last noteRules
 
 	// The rest is for a cluster.
 
@@ -77,7 +78,7 @@ func newDayWorld(tw *town, changes ...func(*config.Config)) *dayWorld {
 	tw.start(append(changes, defaultPresence, keepingLastKnown, often)...)
 	tw.befriend("ann", "bob")
 	tw.befriend("ann", "fay")
-	w := &dayWorld{ann: &annsDay{tw: tw}, tw: tw, fixes: map[degrees]*dayFix{}, annID: tw.id("ann"), rules: map[presence.DeviceID]string{}}
+	w := &dayWorld{ann: &annsDay{tw: tw}, tw: tw, fixes: map[degrees]*dayFix{}, annID: tw.id("ann"), rules: map[model.DeviceID]string{}}
 	if tw.cluster != nil {
 		w.faults = &faultDriver{tw: tw, note: w.note}
 		tw.befriend("ann", "ada")

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func rebalancing(c *config.Config) { c.Cluster.Rebalance = true }
@@ -92,7 +92,7 @@ func TestH7_AClientThatReachesOnlyAFullNodeIsAdmitted(t *testing.T) {
 				for range refusals {
 					refused := ana.dial(msg{"token": ana.token, "device": "phone"})
 					require.Less(t, refused.await("drain", nil)["retry_after_ms"], 300.0)
-					require.Equal(t, presence.Moved, refused.closed())
+					require.Equal(t, model.Moved, refused.closed())
 					require.Empty(t, refused.all("error"))
 				}
 				for _, device := range []string{"phone", "tablet"} {

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // withoutIssueTime returns the holder of a token that has no iat.
@@ -35,7 +35,7 @@ func TestEndings_TheOperatorEndsEveryCredential(t *testing.T) {
 			for _, ended := range []*caller{token, browser, app} {
 				ended.expect(401, "GET /v1/nearby", nil)
 			}
-			assert.Equal(t, presence.Unauthorized, socket.closed())
+			assert.Equal(t, model.Unauthorized, socket.closed())
 			assert.Contains(t, tw.withoutIssueTime(user).expect(401, "GET /v1/me", nil), "get a token with iat")
 			tw.as(user, anyNode).expect(200, "GET /v1/me", nil)
 		}
@@ -57,14 +57,14 @@ func TestEndings_SigningOutTheOthersSparesTheCaller(t *testing.T) {
 			laptop.expect(200, "DELETE /v1/me/devices?all=true", nil)
 
 			lost.expect(401, "GET /v1/history", nil)
-			assert.Equal(t, presence.Unauthorized, lostSocket.closed(), user)
+			assert.Equal(t, model.Unauthorized, lostSocket.closed(), user)
 			laptop.expect(204, "PUT /v1/me", `{"name":"Kim"}`)
 			assert.Equal(t, "ok", socket.request(msg{"type": "share", "mode": "area"})["type"], user)
 			laptop.connect("tablet").hangUp()
 
 			operator.ok(http.MethodPost, "/v1/users/"+user+"/disconnect", nil)
 			laptop.expect(401, "GET /v1/me", nil)
-			assert.Equal(t, presence.Unauthorized, socket.closed(), user)
+			assert.Equal(t, model.Unauthorized, socket.closed(), user)
 		}
 	})
 }
@@ -95,7 +95,7 @@ func TestEndings_ATokenDoesNotOutliveAnErasure(t *testing.T) {
 			old.ok(http.MethodDelete, "/v1/me", nil)
 			refused := func() {
 				old.expect(401, "GET /v1/history", nil)
-				assert.Equal(t, presence.Unauthorized, old.dial(msg{"token": old.token}).closed(), user)
+				assert.Equal(t, model.Unauthorized, old.dial(msg{"token": old.token}).closed(), user)
 				assert.Contains(t, undated.expect(401, "GET /v1/me", nil), "get a token with iat")
 			}
 			refused()

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestEndings_ListsSkipAnErasedUser(t *testing.T) {
@@ -19,7 +19,7 @@ func TestEndings_ListsSkipAnErasedUser(t *testing.T) {
 
 		tw.importPair("kim", "max")
 		operator.expect(404, "GET /v1/users/kim", nil)
-		require.NoError(t, tw.nodes()[0].SetCards(t.Context(), []presence.Person{{User: "kim"}, {User: "sam"}}))
+		require.NoError(t, tw.nodes()[0].SetCards(t.Context(), []model.Person{{User: "kim"}, {User: "sam"}}))
 		operator.expect(200, "GET /v1/users/sam", nil)
 		assert.Contains(t, operator.expect(200, "PUT /v1/users/max/friends", `{"friends":["kim"]}`), `"skipped":["kim"]`)
 		assert.Contains(t, operator.expect(201, "POST /v1/users/max/invites?restore=true", `{"friends":["kim"]}`), `"erased":["kim"]`)

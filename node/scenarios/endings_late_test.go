@@ -11,11 +11,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/internal/testkit/pushtest"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // lateRequests begin before their credential ends, and reach the store afterwards. Those with the
@@ -108,7 +108,7 @@ func TestEndings_ALateMessageClosesItsSocket(t *testing.T) {
 				}
 				s := c.connect("phone")
 				tw.behind(func() { operator.ok(e.method, "/v1/users/"+user+e.path, nil) }, func() { s.send(m) })
-				assert.Equal(t, presence.Unauthorized, s.closed(), "%v, %v", m, e)
+				assert.Equal(t, model.Unauthorized, s.closed(), "%v, %v", m, e)
 				assert.Empty(t, s.all("ok", "error"), "%v, %v", m, e)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -26,11 +27,11 @@ func testExport(t *testing.T, tw *town) {
 	began, device := presence.Millis(time.Now().UnixMilli()-n), strings.Repeat("📱", presence.MaxIDLength)
 	ann, _, err := tw.node.Store.Ensure(t.Context(), "ann", began)
 	require.NoError(t, err)
-	batch := &presence.Batch{User: ann.ID, Device: presence.DeviceCalled(device)}
+	batch := &model.Batch{User: ann.ID, Device: model.DeviceCalled(device)}
 	for i := range n {
-		batch.Fixes = append(batch.Fixes, presence.Fix{At: geo.Point{Lat: 1}, Seq: uint64(i + 1), TS: began + presence.Millis(i/7)})
+		batch.Fixes = append(batch.Fixes, model.Fix{At: geo.Point{Lat: 1}, Seq: uint64(i + 1), TS: began + presence.Millis(i/7)})
 	}
-	require.NoError(t, tw.node.Store.Append(t.Context(), []*presence.Batch{batch}))
+	require.NoError(t, tw.node.Store.Append(t.Context(), []*model.Batch{batch}))
 
 	status, file := tw.call(http.MethodGet, "/v1/history?format=csv", tw.token("ann"), nil)
 	require.Equal(t, http.StatusOK, status)

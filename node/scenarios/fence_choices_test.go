@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -51,7 +52,7 @@ func (c *caller) newAppKey() string {
 func (tw *town) hasSOS(user string) bool {
 	all, err := tw.node.Store.ActiveSOS(tw.t.Context(), tw.id(user), 1)
 	require.NoError(tw.t, err)
-	return slices.ContainsFunc(all, func(a presence.Alert) bool { return string(a.User) == user })
+	return slices.ContainsFunc(all, func(a model.Alert) bool { return string(a.User) == user })
 }
 
 func TestLateSOS_StartsAfterItsClientHasGone(t *testing.T) {

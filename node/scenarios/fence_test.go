@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
@@ -63,7 +64,7 @@ func TestFence_CommandsThatWaitedAreRefused(t *testing.T) {
 			require.Equal(t, true, answer["temporary"])
 		}
 		unconnected.send(msg{"type": "connect", "token": tw.token("ana"), "device": "default"})
-		require.EqualValues(t, presence.Overloaded, unconnected.closed())
+		require.EqualValues(t, model.Overloaded, unconnected.closed())
 		tw.as("ana", anyNode).expect(503, "DELETE /v1/me", nil)
 		operator.expect(503, "DELETE /v1/users/ben", nil)
 		operator.expect(200, "GET /healthz", nil)
@@ -76,7 +77,7 @@ func TestFence_CommandsThatWaitedAreRefused(t *testing.T) {
 		require.Equal(t, 1, tw.metric("kith_pauses_total"))
 
 		pause(10 * time.Second)
-		require.EqualValues(t, presence.Moved, ana.closed(), "other nodes may have taken her over")
+		require.EqualValues(t, model.Moved, ana.closed(), "other nodes may have taken her over")
 	})
 }
 
@@ -95,7 +96,7 @@ func TestFence_ChangesPrecedeTheFixesThatWaited(t *testing.T) {
 		ana.at(111)
 		cy.mayBreak = true // the suspension may close the socket first
 		cy.at(222).send(msg{"type": "share", "mode": "area"})
-		require.EqualValues(t, presence.Unauthorized, cy.closed())
+		require.EqualValues(t, model.Unauthorized, cy.closed())
 
 		tw.wait(time.Minute)
 		require.False(t, ben.saw("ana", 111))
@@ -137,8 +138,8 @@ func TestFence_ASessionThatWasTakenOverWritesNothing(t *testing.T) {
 	_, err := tw.node.Store.NextSession(t.Context(), tw.id("ana"), 0)
 	require.NoError(t, err)
 	pause(2 * tw.cfg.Node.MaxPause)
-	require.EqualValues(t, presence.Moved, ana.closed())
-	require.EqualValues(t, presence.Moved, ben.closed())
+	require.EqualValues(t, model.Moved, ana.closed())
+	require.EqualValues(t, model.Moved, ben.closed())
 	eventually(t, func() bool { return tw.lastKnownOf("ben", "ana") > latNorth(49) }, "nobody took ben")
 	eventually(t, func() bool { return tw.node.Host.Users() == 2 })
 	require.NoError(t, tw.node.LastKnown.Queue.Flush(t.Context()))

@@ -8,8 +8,8 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // TestNode_KeepsItsUsersWhateverRedisForgets: without gossip nobody else has the users
@@ -19,14 +19,14 @@ func TestNode_KeepsItsUsersWhateverRedisForgets(t *testing.T) {
 	t.Parallel()
 	const registry, tombstones = "kith:dev:{live}:instance:n1", "kith:dev:{live}:tombstones"
 	for name, test := range map[string]struct {
-		happens func(*miniredis.Miniredis, presence.Instance)
+		happens func(*miniredis.Miniredis, model.Instance)
 		ends    bool // the life
 	}{
-		"an old snapshot": {func(r *miniredis.Miniredis, _ presence.Instance) {
+		"an old snapshot": {func(r *miniredis.Miniredis, _ model.Instance) {
 			r.HSet(registry, "epoch", "1", "boot", "of-yesterday")
 		}, false},
-		"nothing is left": {func(r *miniredis.Miniredis, _ presence.Instance) { r.FlushAll() }, false},
-		"it was declared dead": {func(r *miniredis.Miniredis, i presence.Instance) {
+		"nothing is left": {func(r *miniredis.Miniredis, _ model.Instance) { r.FlushAll() }, false},
+		"it was declared dead": {func(r *miniredis.Miniredis, i model.Instance) {
 			// The score is the time of death: the reaper may drop an old tombstone before the next heartbeat.
 			_, err := r.ZAdd(tombstones, float64(time.Now().UnixMilli()), i.String())
 			require.NoError(t, err)

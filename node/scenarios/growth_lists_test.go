@@ -12,13 +12,15 @@ import (
 	"github.com/kith-nearby/kith/actors/cell"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/actor/courier"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // festival is a cell on one node and a mirror on another, with the courier between them.
 type festival struct {
 	t      *testing.T
-	rules  *presence.Strangers
+	rules  *model.Strangers
 	at     geo.Point
 	tick   int64
 	cell   *cell.State
@@ -32,7 +34,7 @@ type festival struct {
 }
 
 func newFestival(t *testing.T) *festival {
-	rules, err := presence.NewStrangers(2000, time.Minute, 24*time.Hour, 3, 100, make([]byte, presence.StrangerKeySize))
+	rules, err := model.NewStrangers(2000, time.Minute, 24*time.Hour, 3, 100, make([]byte, model.StrangerKeySize))
 	require.NoError(t, err)
 	rules.Stored = true
 	f := &festival{t: t, rules: rules, at: presence.AreaGrid.Snap(point(t, 37.5, 127)), tick: 100, mirror: cell.NewMirror(rules)}
@@ -44,7 +46,7 @@ func (f *festival) now() time.Time { return time.UnixMilli(int64(f.rules.TickTim
 
 // linger adds people with the longest alias and card to a pool.
 func (f *festival) linger(people int, pool string) *festival {
-	name, card := strings.Repeat("😀", 64), `{"t":"`+strings.Repeat("x", presence.MaxStrangerCard-8)+`"}`
+	name, card := strings.Repeat("😀", 64), `{"t":"`+strings.Repeat("x", model.MaxStrangerCard-8)+`"}`
 	for range people {
 		f.stored = append(f.stored, actors.Attendee{User: presence.UserID(len(f.stored) + 1), At: f.at, Name: name, Card: card, Pool: pool})
 	}
@@ -52,14 +54,14 @@ func (f *festival) linger(people int, pool string) *festival {
 }
 
 // Send implements courier.Link.
-func (f *festival) Send(_ presence.Node, batch []byte) error {
+func (f *festival) Send(_ mesh.Node, batch []byte) error {
 	f.bytes += int64(len(batch))
 	f.receiver.Receive(1, batch)
 	return nil
 }
 
 // Lost implements courier.Link.
-func (f *festival) Lost(presence.Node) {}
+func (f *festival) Lost(mesh.Node) {}
 
 // cross carries a message over the link, and returns what arrives.
 func (f *festival) cross(to actors.Address, m actors.Message) (arrived []actors.Message) {

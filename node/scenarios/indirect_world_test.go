@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -92,13 +93,13 @@ func (w *leakWorld) waitUntil(after time.Duration) {
 }
 
 // storedDevices returns the record of ann's devices, or nil while she has used only one.
-func (w *leakWorld) storedDevices() []presence.LeadDevice {
+func (w *leakWorld) storedDevices() []model.LeadDevice {
 	if len(w.script.sent) < 2 {
 		return nil
 	}
 	login, err := w.tw.node.Store.Login(w.tw.t.Context(), w.tw.id("ann"))
 	require.NoError(w.tw.t, err)
-	return decodeAs[[]presence.LeadDevice](w.tw.t, cmp.Or(login.Lead, "[]"))
+	return decodeAs[[]model.LeadDevice](w.tw.t, cmp.Or(login.Lead, "[]"))
 }
 
 // noteLeadingDevice is the exemption "Which one is shown can depend on how they moved during the restriction".
@@ -113,7 +114,7 @@ func (w *leakWorld) noteLeadingDevice() {
 // noteIntervals is the rest of that exemption: "and for how long it counts as live".
 func (w *leakWorld) noteIntervals() {
 	for _, d := range w.storedDevices() {
-		w.stopIfDifferent("interval of "+string(d.ID), fmt.Sprint(presence.StaleAt(0, presence.Millis(w.tw.cfg.Presence.StaleAfter.Milliseconds()), presence.Lasts(d.Every))))
+		w.stopIfDifferent("interval of "+string(d.ID), fmt.Sprint(model.StaleAt(0, presence.Millis(w.tw.cfg.Presence.StaleAfter.Milliseconds()), model.Lasts(d.Every))))
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/views"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -78,7 +79,7 @@ func TestE2E_TheOperatorSeesOneUser(t *testing.T) {
 		require.NotZero(t, b.Friends.List[0].Heard)
 		require.Equal(t, socket.StandingBody{User: "cy", Standing: "far", Distance: "hundreds of km", Share: "exact"}, b.Friends.List[1])
 		require.Len(t, b.Connections, 1)
-		require.Equal(t, presence.DeviceID("phone"), b.Connections[0].Device)
+		require.Equal(t, model.DeviceID("phone"), b.Connections[0].Device)
 		require.GreaterOrEqual(t, b.Connections[0].FramesIn, uint32(2))
 		require.Len(t, b.Devices, 1)
 		for _, secret := range []string{"52.5", "56.0", "13.4", "lat", "lng"} {

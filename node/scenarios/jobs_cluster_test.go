@@ -7,10 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // jobsTown is a cluster on PostgreSQL with a webhook, whose nodes the test opens. Alice is a
@@ -73,7 +73,7 @@ func TestJobs_ContinueWhenTheLeaderIsKilled(t *testing.T) {
 	r.hook.refuse.Store(true)
 	r.populate()
 	bob := r.id("bob")
-	require.NoError(t, r.db.Append(t.Context(), []*presence.Batch{{User: bob, Device: "old", Fixes: []presence.Fix{{Seq: 1, TS: 1_600_000_000_000}}}}))
+	require.NoError(t, r.db.Append(t.Context(), []*model.Batch{{User: bob, Device: "old", Fixes: []model.Fix{{Seq: 1, TS: 1_600_000_000_000}}}}))
 	r.kill(0)
 	r.hook.refuse.Store(false)
 	r.hook.hearsOfAlice("near", "near")
@@ -113,7 +113,7 @@ func TestJobs_TheAuditReportsOnlyWhoIsGone(t *testing.T) {
 	r.as("alice", 1).at(0)
 	r.as("bob", 1).at(100)
 	alice, carol := r.id("alice"), r.id("carol")
-	_, err := r.db.Publish(t.Context(), []*presence.Transition{
+	_, err := r.db.Publish(t.Context(), []*model.Transition{
 		{User: alice, Friend: carol, Near: true, At: 1, Session: 1}, {User: carol, Friend: alice, Near: true, At: 1, Session: 1},
 	}, 100)
 	require.NoError(t, err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sdk/go/kith"
@@ -118,8 +119,8 @@ func TestLastKnown_AnOpenMapReadsOnlyAfterAChangeOfAShare(t *testing.T) {
 
 		// Only a read of the store can bring this position to the map.
 		now := presence.Millis(tw.now.now().UnixMilli())
-		unseen := presence.Sighting{Position: &presence.Position{TS: now}, Heard: now, Rev: 1 << 30}
-		require.NoError(t, tw.node.Store.SaveLastKnown(t.Context(), []*presence.LastKnown{{User: tw.id("cy"), Taken: now, Sightings: []presence.Sighting{unseen}}}))
+		unseen := model.Sighting{Position: &presence.Position{TS: now}, Heard: now, Rev: 1 << 30}
+		require.NoError(t, tw.node.Store.SaveLastKnown(t.Context(), []*model.LastKnown{{User: tw.id("cy"), Taken: now, Sightings: []model.Sighting{unseen}}}))
 		tw.wait(3 * time.Minute)
 		require.Len(t, ann.Far(), 1)
 		require.NoError(t, tw.node.Accounts.Share(t.Context(), tw.id("bob"), "", presence.Area, 0, nil))

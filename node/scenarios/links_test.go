@@ -14,12 +14,12 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/followlink"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 type followLink struct {
@@ -131,7 +131,7 @@ func TestLink_ViewersFollowTheSharerUntilItIsEnded(t *testing.T) {
 		tw.as("ann", slot(2)).expect(http.StatusNoContent, "DELETE /v1/me/links/"+l.ID, nil)
 		for _, v := range viewers {
 			require.Equal(t, "closed", v.event("closed")["reason"])
-			require.Equal(t, presence.Unauthorized, v.closed())
+			require.Equal(t, model.Unauthorized, v.closed())
 		}
 		require.Empty(t, ann.links())
 		ann.expect(http.StatusNotFound, "DELETE /v1/me/links/"+l.ID, nil)
@@ -383,7 +383,7 @@ func TestLink_Limits(t *testing.T) {
 		}
 		require.Contains(t, ann.expect(http.StatusConflict, "POST /v1/me/links", nil), "too_many")
 		phone := tw.user("ann")
-		for range presence.MaxRooms {
+		for range model.MaxRooms {
 			phone.do("create", nil)
 		}
 		phone.fix(1, 52.5, 13.4)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/live"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -21,14 +22,14 @@ func TestLive_HistoryGetsABacklogWholeAfterTheActor(t *testing.T) {
 		require.NoError(t, err)
 
 		now := time.Now()
-		b := &presence.Batch{User: id, Device: "phone", Received: presence.Micros(now.UnixMicro())}
+		b := &model.Batch{User: id, Device: "phone", Received: presence.Micros(now.UnixMicro())}
 		for i := range uint64(1000) {
-			fix := presence.Fix{Seq: i, TS: presence.Millis(now.UnixMilli()) - 999 + presence.Millis(i)}
+			fix := model.Fix{Seq: i, TS: presence.Millis(now.UnixMilli()) - 999 + presence.Millis(i)}
 			fix.At.Lat = 1
 			b.Fixes = append(b.Fixes, fix)
 		}
-		var recorded []*presence.Batch
-		record := func(b *presence.Batch) {
+		var recorded []*model.Batch
+		record := func(b *model.Batch) {
 			recorded = append(recorded, b)
 			got, err := node.Host.Ask(t.Context(), actors.User(id), func(a actors.Ask) actors.Message {
 				return &actors.Inspect{Ask: a, Closely: true}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestMoves_TheOnlySocketTakesTheUserAndTheFriendsAlong(t *testing.T) {
@@ -25,7 +25,7 @@ func TestMoves_TheOnlySocketTakesTheUserAndTheFriendsAlong(t *testing.T) {
 		before := alice
 		alice = r.as("alice", node).connect("phone")
 		require.Equal(t, r.slots[node].Instance().String(), alice.hello["node"])
-		require.EqualValues(t, presence.Replaced, before.closed())
+		require.EqualValues(t, model.Replaced, before.closed())
 		view := alice.first("friends")
 		require.True(t, view.Full)
 		require.Len(t, view.Near, 1)
@@ -65,5 +65,5 @@ func TestMoves_ACrowdedNodeShedsClients(t *testing.T) {
 	}
 	closed := func(s *rawClient) bool { return len(s.all("closed")) > 0 }
 	eventually(t, func() bool { return slices.ContainsFunc(all, closed) })
-	require.EqualValues(t, presence.Moved, all[slices.IndexFunc(all, closed)].closed())
+	require.EqualValues(t, model.Moved, all[slices.IndexFunc(all, closed)].closed())
 }

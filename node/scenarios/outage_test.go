@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/store"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // faultyStore is one node's route to the database of a cluster in virtual time.
@@ -28,7 +28,7 @@ func (s *faultyStore) Ping(ctx context.Context) error {
 	return s.DB.Ping(ctx)
 }
 
-func (s *faultyStore) SetSOS(ctx context.Context, o *presence.Observation, rules store.AlertRules) (int, error) {
+func (s *faultyStore) SetSOS(ctx context.Context, o *model.Observation, rules store.AlertRules) (int, error) {
 	if s.noSOS.Load() {
 		return 0, store.ErrUnavailable
 	}

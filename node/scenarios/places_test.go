@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func instantPlaces(c *config.Config) { c.Presence.Dwell = 0 }
@@ -39,7 +39,7 @@ func TestPlaces_APendingArrivalOutlastsTheSession(t *testing.T) {
 			t.Run(name+", "+ending, func(t *testing.T) {
 				onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
 					tw.start(func(c *config.Config) { c.Presence.Far, c.Presence.OfflineGrace = true, 30*time.Second }).befriend("ann", "bob")
-					stored := func() presence.Fence {
+					stored := func() model.Fence {
 						list, err := tw.slots[0].Store.Watchlist(t.Context(), tw.id("bob"))
 						require.NoError(t, err)
 						return list.Fences[0]
@@ -48,7 +48,7 @@ func TestPlaces_APendingArrivalOutlastsTheSession(t *testing.T) {
 					ann.sees("bob", 100)
 					tw.as("bob", 0).ok(http.MethodPut, "/v1/me/places/work", msg{"name": "Work", "lat": latNorth(2000), "lng": 13.4, "radius_m": 100})
 					tw.syncChanges()
-					eventually(t, func() bool { return stored().Side == presence.Outside })
+					eventually(t, func() bool { return stored().Side == model.Outside })
 					tw.later(time.Second)
 					bob.at(2000)
 					ann.sees("bob", 2000)
@@ -60,7 +60,7 @@ func TestPlaces_APendingArrivalOutlastsTheSession(t *testing.T) {
 					interrupt(tw, bob)
 					tw.later(40 * time.Second)
 					ann = tw.user("ann").at(0)
-					require.Equal(t, presence.Outside, stored().Side, "the arrival is not early")
+					require.Equal(t, model.Outside, stored().Side, "the arrival is not early")
 					if passes {
 						tw.as("bob", anyNode).connect("phone").at(2500)
 						ann.sees("bob", 2500)
@@ -68,7 +68,7 @@ func TestPlaces_APendingArrivalOutlastsTheSession(t *testing.T) {
 					}
 					tw.later(2*time.Minute + 2*time.Second)
 					if passes {
-						require.Equal(t, presence.Outside, stored().Side)
+						require.Equal(t, model.Outside, stored().Side)
 						return
 					}
 					event := ann.await("place", nil)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node"
@@ -43,7 +44,7 @@ func TestO7_ANodeWhoseChangeLogLagsStepsDown(t *testing.T) {
 	}))
 	tw.as("ana", 1).ok(http.MethodPost, "/v1/me/sos", nil)
 	eventually(t, func() bool { return tw.unready(0) == "changes_delayed" })
-	require.EqualValues(t, presence.Draining, ben.closed())
+	require.EqualValues(t, model.Draining, ben.closed())
 	tw.as("ben", 1).connect("phone").await("sos", func(m msg) bool { return m["user"] == "ana" })
 	eventually(t, func() bool { return tw.diagnoses(`node n0 at \S+: account changes`) })
 
@@ -75,7 +76,7 @@ func TestO9_OnlyANodeThatAloneLacksHistoryStepsDown(t *testing.T) {
 	t.Log("one node has it again")
 	paths[1].refused.Store(false)
 	eventually(t, func() bool { return tw.unready(0) == "history_stalled" })
-	require.EqualValues(t, presence.Draining, ben.closed())
+	require.EqualValues(t, model.Draining, ben.closed())
 	eventually(t, func() bool { return tw.slots[0].Host.Users() == 0 })
 	tw.as("ben", 1).at(200)
 }

@@ -15,6 +15,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/ledger"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/jobs"
 	"github.com/kith-nearby/kith/internal/node/liveness"
 	"github.com/kith-nearby/kith/internal/registry"
@@ -237,7 +239,7 @@ func TestRoomSweepFreesAbandonedSeats(t *testing.T) {
 	now := presence.Millis(in(0))
 	bob, _, err := n.node.Store.Ensure(t.Context(), "bob", now)
 	require.NoError(t, err)
-	_, _, err = n.node.Store.CreateRoom(t.Context(), store.NewRoom{ID: "abandoned", Owner: bob.ID, Capacity: 2, Until: now + presence.RoomLasts, Here: true}, now)
+	_, _, err = n.node.Store.CreateRoom(t.Context(), store.NewRoom{ID: "abandoned", Owner: bob.ID, Capacity: 2, Until: now + model.RoomLasts, Here: true}, now)
 	require.NoError(t, err)
 	sweep := jobs.RoomSweep{Store: n.node.Store, Place: n.node.Place, Now: n.now.now}
 	for _, want := range [][]presence.RoomID{{"abandoned", "served"}, {"served"}} {
@@ -278,8 +280,8 @@ func TestRoomGetsOneOwner(t *testing.T) {
 		name := fmt.Sprint("n", i)
 		reply, err := bridge.Do(t.Context(), registry.Register{Name: name, Boot: "boot"})
 		require.NoError(t, err)
-		life := registry.Life{Instance: presence.Instance{Name: name, Epoch: reply.(registry.Done).Epoch}, Boot: "boot"}
-		l := ledger.NewShared(&registry.Config{TTL: time.Hour}, func(presence.Instance) (presence.Node, bool) { return 1, true })
+		life := registry.Life{Instance: model.Instance{Name: name, Epoch: reply.(registry.Done).Epoch}, Boot: "boot"}
+		l := ledger.NewShared(&registry.Config{TTL: time.Hour}, func(model.Instance) (mesh.Node, bool) { return 1, true })
 		l.Step(now, &actors.Stood{Standing: registry.Standing{Life: life, Phase: registry.Serving, Until: now.Add(time.Hour)}}, new(actors.Outbox))
 		find[i] = func(room presence.RoomID) *actors.RoomFound { return findOwner(t, l, bridge, now, room) }
 	}

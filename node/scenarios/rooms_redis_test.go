@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -21,7 +22,7 @@ func TestRoomsStandInRedis(t *testing.T) {
 	bridge, err := redisbridge.Open(t.Context(), redisbridge.Options{URL: server.url(), Stage: "rooms", Liveness: n.cfg.Liveness.Durations()})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = bridge.Close() })
-	stands := func(room presence.RoomID, owner presence.Instance, peers int) {
+	stands := func(room presence.RoomID, owner model.Instance, peers int) {
 		t.Helper()
 		var row registry.RoomRow
 		eventually(t, func() bool {
@@ -49,12 +50,12 @@ func TestRoomsStandInRedis(t *testing.T) {
 	stands("r", n.node.Instance(), 1)
 
 	alice.do("close", msg{"room": "r"})
-	stands("r", presence.Instance{}, 0)
+	stands("r", model.Instance{}, 0)
 	alice.do("create", msg{"room": "s", "open": true})
 	stands("s", n.node.Instance(), 1)
 	alice.hangUp()
 	bob.hangUp()
 	eventually(t, func() bool { return n.node.Ready.NotReady() == "" }, "a paused instance releases nothing")
 	n.close()
-	stands("s", presence.Instance{}, 0)
+	stands("s", model.Instance{}, 0)
 }

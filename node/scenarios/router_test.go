@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/node/routing"
 	"github.com/kith-nearby/kith/internal/node/views"
@@ -73,7 +74,7 @@ func TestRouter_AnUnreachableHomeIsNamedAndKeepsItsUsers(t *testing.T) {
 	bob := tw.as("bob", 0)
 	bob.expect(http.StatusServiceUnavailable, "POST /v1/fixes", msg{"fixes": []msg{{"seq": 1, "lat": 1, "lng": 1}}})
 	second := bob.dial(msg{"token": bob.token})
-	require.EqualValues(t, presence.Overloaded, second.closed())
+	require.EqualValues(t, model.Overloaded, second.closed())
 	require.Equal(t, 1, entry.Host.Users())
 
 	me := decodeAs[msg](t, tw.as("alice", 0).expect(200, "GET /v1/me", nil))
@@ -130,8 +131,8 @@ func TestRouter_AReportFollowsAUserWhoHasJustMoved(t *testing.T) {
 	require.NoError(t, err)
 	at, err := geo.FromDegrees(1.0001, 1)
 	require.NoError(t, err)
-	fix := presence.Fix{At: at, Seq: 2, TS: presence.Millis(time.Now().UnixMilli()), Accuracy: 5}
-	older.Host.Start(actors.User(ids[0]), user.NewReport(&presence.Batch{User: ids[0], Device: presence.DefaultDevice, Fixes: []presence.Fix{fix}}))
+	fix := model.Fix{At: at, Seq: 2, TS: presence.Millis(time.Now().UnixMilli()), Accuracy: 5}
+	older.Host.Start(actors.User(ids[0]), user.NewReport(&model.Batch{User: ids[0], Device: model.DefaultDevice, Fixes: []model.Fix{fix}}))
 	bob.await("friends", func(m msg) bool {
 		near := m["near"].([]any)
 		return len(near) > 0 && near[0].(map[string]any)["lat"] == 1.0001
@@ -152,10 +153,10 @@ func TestRouter_ASupersededSessionLeavesItsCheckpoint(t *testing.T) {
 	alice.await("friends", func(m msg) bool { return len(m["near"].([]any)) > 0 })
 	ids, err := older.Names.Resolve(t.Context(), []presence.PublicID{"alice"})
 	require.NoError(t, err)
-	last, err := older.Store.NextSession(t.Context(), ids[0], presence.Session(time.Now().Add(time.Minute).UnixMicro()))
+	last, err := older.Store.NextSession(t.Context(), ids[0], model.Session(time.Now().Add(time.Minute).UnixMicro()))
 	require.NoError(t, err)
 	older.Homes.Superseded(ids[0], fresh.Instance(), last+store.SessionStep) // the number of the next claim
-	require.EqualValues(t, presence.Moved, alice.closed())
+	require.EqualValues(t, model.Moved, alice.closed())
 
 	require.Len(t, tw.as("alice", 1).connect("default").await("friends", nil)["near"], 1)
 	require.Zero(t, metricOf(fresh, "kith_friend_reads_total", "all"))
@@ -167,7 +168,7 @@ type slowSessions struct {
 	meanwhile func()
 }
 
-func (s slowSessions) NextSession(ctx context.Context, user presence.UserID, least presence.Session) (presence.Session, error) {
+func (s slowSessions) NextSession(ctx context.Context, user presence.UserID, least model.Session) (model.Session, error) {
 	s.meanwhile()
 	<-ctx.Done()
 	return s.Store.NextSession(context.WithoutCancel(ctx), user, least)
@@ -208,7 +209,7 @@ func TestRouter_AFailedLookupLosesNoPosition(t *testing.T) {
 	ctx, expire := context.WithCancel(t.Context())
 	defer expire()
 	here := fresh.Router.Here
-	fresh.Router.Here = func(ctx context.Context, user presence.UserID) (presence.Session, error) {
+	fresh.Router.Here = func(ctx context.Context, user presence.UserID) (model.Session, error) {
 		defer expire() // the lookup comes next
 		return here(ctx, user)
 	}

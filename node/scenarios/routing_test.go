@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // newRoutingTown is three nodes on which alice is a friend of bob, carol and dave.
@@ -97,7 +97,7 @@ func TestRouting_OperatorsReachUsersOnOtherNodes(t *testing.T) {
 	operator(0).ok(http.MethodPut, "/v1/users/bob", map[string]any{"name": "Bob"})
 	bob.first("me")
 	operator(2).ok(http.MethodDelete, "/v1/users/bob", nil)
-	require.EqualValues(t, presence.Unauthorized, bob.closed())
+	require.EqualValues(t, model.Unauthorized, bob.closed())
 	r.later(time.Second) // an erasure ends the tokens of its second
 	r.as("bob", 2).at(0) // the same name, another inner id
 	eventually(t, online)
@@ -125,10 +125,10 @@ func TestRouting_NobodyNoticesAChangeOfHomes(t *testing.T) {
 				proxied.sees("bob", 1020)
 				r.drain(1)
 				proxied.first("drain")
-				require.EqualValues(t, presence.Draining, proxied.closed())
+				require.EqualValues(t, model.Draining, proxied.closed())
 			} else {
 				r.kill(1)
-				require.EqualValues(t, presence.Overloaded, proxied.closed())
+				require.EqualValues(t, model.Overloaded, proxied.closed())
 			}
 			after := r.as("alice", 2).connect("phone")
 			require.Greater(t, after.hello["session"], before.hello["session"])
@@ -179,6 +179,6 @@ func TestRouting_TwoHomesConverge(t *testing.T) {
 		eventually(t, func() bool { return r.redis.Del("kith:" + r.cfg.Redis.Stage + ":user:alice") })
 		tablet = r.as("alice", 1).connect("tablet")
 	}
-	require.EqualValues(t, presence.Moved, phone.closed())
+	require.EqualValues(t, model.Moved, phone.closed())
 	require.Equal(t, tablet.home(), r.as("alice", 0).connect("phone").home())
 }

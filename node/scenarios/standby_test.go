@@ -12,11 +12,11 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // The first call commits on the primary alone. The second finds that by a read.
@@ -40,7 +40,7 @@ func TestRepeatedCallsWaitForTheStandby(t *testing.T) {
 
 	a := &account.Accounts{Store: db, Now: time.Now, Tell: func(actors.Address, actors.Message) {}, TellRooms: func(actors.Message) {}}
 	put := func() error {
-		_, err := a.PutUser(ctx, "ann", presence.CardChange{})
+		_, err := a.PutUser(ctx, "ann", model.CardChange{})
 		return err
 	}
 	erase := func() error { return a.EraseUser(ctx, "bob") }

@@ -13,10 +13,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // databasePath is one node's connection to PostgreSQL. While it is narrow, a connection
@@ -96,7 +96,7 @@ func TestStepDown_UsersMoveToANodeWithTheDatabase(t *testing.T) {
 	defer paths[0].stalled.Store(false)
 	paths[1].refused.Store(false)
 	tw.as("ana", 1).ok(http.MethodPost, "/v1/me/sos", nil)
-	require.EqualValues(t, presence.Draining, ben.closed())
+	require.EqualValues(t, model.Draining, ben.closed())
 	tw.as("ben", 1).connect("phone").await("sos", func(m msg) bool { return m["user"] == "ana" })
 	tw.as("cy", 1).at(300)
 	tw.as("ana", 1).sees(map[string]float64{"ben": 2000, "cy": 300})

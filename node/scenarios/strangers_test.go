@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sdk/go/kith"
@@ -20,8 +21,8 @@ func (tw *town) tickStrangers() {
 	rules := tw.node.Strangers
 	now := presence.Millis(tw.now.now().UnixMilli())
 	next := rules.TickTime(rules.TickAt(now) + 1)
-	tw.later(time.Duration(next-now-presence.AreaSpread(rules.Tick)/8) * time.Millisecond)
-	tw.later(time.Duration(presence.AreaSpread(rules.Tick)/8+rules.Tick/8) * time.Millisecond)
+	tw.later(time.Duration(next-now-model.AreaSpread(rules.Tick)/8) * time.Millisecond)
+	tw.later(time.Duration(model.AreaSpread(rules.Tick)/8+rules.Tick/8) * time.Millisecond)
 	tw.later(0)
 }
 

@@ -17,8 +17,8 @@ import (
 	"github.com/coder/websocket"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
 
@@ -47,7 +47,7 @@ type frame struct {
 	Type       string
 	Full       bool
 	Near, Gone []kith.Friend
-	Close      presence.CloseCode
+	Close      model.CloseCode
 }
 
 func (c *caller) openSocket() (ws *websocket.Conn) {
@@ -228,7 +228,7 @@ func (s *rawClient) tryRequest(m msg) msg {
 }
 
 // closed waits for the end of the connection, and returns the close code.
-func (s *rawClient) closed() presence.CloseCode { return s.first("closed").Close }
+func (s *rawClient) closed() model.CloseCode { return s.first("closed").Close }
 
 // all returns the unread frames of these types, and leaves them in the queue.
 func (s *rawClient) all(types ...string) (found []frame) {

@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/live"
 	"github.com/kith-nearby/kith/internal/node/views"
 	"github.com/kith-nearby/kith/internal/store"
@@ -54,8 +55,8 @@ func TestViews_AThousandUsers(t *testing.T) {
 			u, err := node.Store.User(t.Context(), name(i))
 			require.NoError(t, err)
 			now := time.Now()
-			fix := presence.Fix{At: at, Seq: 1, TS: presence.Millis(now.UnixMilli())}
-			live.Users{Host: node.Host, Record: node.Writer.Record, Leave: node.Leave, Track: node.Trackers.Note, Holds: node.Holds}.Report(&presence.Batch{User: u.ID, Device: "d", Fixes: []presence.Fix{fix}, Received: presence.Micros(now.UnixMicro())})
+			fix := model.Fix{At: at, Seq: 1, TS: presence.Millis(now.UnixMilli())}
+			live.Users{Host: node.Host, Record: node.Writer.Record, Leave: node.Leave, Track: node.Trackers.Note, Holds: node.Holds}.Report(&model.Batch{User: u.ID, Device: "d", Fixes: []model.Fix{fix}, Received: presence.Micros(now.UnixMicro())})
 		}
 		require.NoError(t, node.Host.Quiesce(t.Context()))
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/bench/internal/population"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -30,11 +31,11 @@ func newClients(p *population.Population) *clients {
 	return c
 }
 
-func (*clients) Welcome(presence.ConnID, *presence.Welcome) {}
-func (*clients) Notify(presence.ConnID, presence.Notice)    {}
-func (*clients) Close(presence.ConnID, presence.CloseCode)  {}
+func (*clients) Welcome(model.ConnID, *model.Welcome) {}
+func (*clients) Notify(model.ConnID, model.Notice)    {}
+func (*clients) Close(model.ConnID, model.CloseCode)  {}
 
-func (c *clients) Push(conn presence.ConnID, change *presence.Change) {
+func (c *clients) Push(conn model.ConnID, change *model.Change) {
 	frame := c.frames.Get().(*[16 << 10]byte)
 	wire.AppendFriends(frame[:0], 1000, change.Full, change.Near, change.Gone)
 	c.frames.Put(frame)
@@ -47,7 +48,7 @@ type view []entry
 
 type entry struct {
 	name [16]byte // a copy, so that a search does not follow pointers
-	near presence.Near
+	near model.Near
 }
 
 func (v view) find(user presence.PublicID) (i int, name [16]byte) {
@@ -58,7 +59,7 @@ func (v view) find(user presence.PublicID) (i int, name [16]byte) {
 	return i, name
 }
 
-func (v view) apply(change *presence.Change) view {
+func (v view) apply(change *model.Change) view {
 	if change.Full {
 		v = v[:0]
 	}
@@ -82,7 +83,7 @@ func (c *clients) check(p *population.Population, step int) (float64, error) {
 	textbook := func(from, to geo.Point) (float64, float64) { return Haversine(from, to), math.NaN() }
 	total := 0
 	for user, view := range c.views {
-		var near []presence.Near
+		var near []model.Near
 		for _, e := range view {
 			near = append(near, e.near)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/bench/internal/population"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/sys/hugepage"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -55,7 +56,7 @@ func Kith(ctx context.Context, p *population.Population, o Options) (_ Result, e
 	// scripts/alternate.sh pauses this process while another one prepares, which can take an hour.
 	cfg.Now, cfg.HighWater, cfg.AdmitWait = r.now, 4096, 24*time.Hour
 	newUser := func(id uint64, now time.Time) actors.Core {
-		return user.New(&users, presence.UserID(id), presence.Session(now.UnixMicro()))
+		return user.New(&users, presence.UserID(id), model.Session(now.UnixMicro()))
 	}
 	specs := []host.Spec{{Kind: actors.UserKind, Placement: host.Sharded, New: newUser}}
 	r.host, err = host.Open(cfg, host.Ports{Clients: clients, Loader: loader{people: p}}, specs, metrics, nil)
@@ -101,7 +102,7 @@ func (r *run) now() time.Time { return time.Unix(0, r.clock.Load()) }
 
 func (r *run) login(ctx context.Context) error {
 	for i := range r.people.Users {
-		r.host.Start(address(i), &actors.Attach{Conn: presence.ConnID(i + 1), Device: presence.DeviceID(strings.Clone("phone"))})
+		r.host.Start(address(i), &actors.Attach{Conn: model.ConnID(i + 1), Device: model.DeviceID(strings.Clone("phone"))})
 		r.report(i, 0)
 		if (i+1)%(2*burst) == 0 {
 			if err := r.host.Quiesce(ctx); err != nil {
@@ -145,14 +146,14 @@ func (r *run) report(i, step int) {
 	now := r.clock.Load()
 	m := new(struct {
 		report actors.Report
-		batch  presence.Batch
-		fixes  [1]presence.Fix
+		batch  model.Batch
+		fixes  [1]model.Fix
 	})
-	m.fixes[0] = presence.Fix{
+	m.fixes[0] = model.Fix{
 		At: r.people.At(i, step), Seq: uint64(step + 1), TS: presence.Millis(now / 1e6), Sent: presence.Millis(now / 1e6),
 		Accuracy: 8, Altitude: presence.Unset(), Speed: population.Speed(i), Heading: float32((i + step) % 360), Battery: 0.8,
 	}
-	m.batch = presence.Batch{User: presence.UserID(i + 1), Device: "phone", Conn: presence.ConnID(i + 1), Fixes: m.fixes[:], Received: presence.Micros(now / 1e3)}
+	m.batch = model.Batch{User: presence.UserID(i + 1), Device: "phone", Conn: model.ConnID(i + 1), Fixes: m.fixes[:], Received: presence.Micros(now / 1e3)}
 	m.report.Batch = &m.batch
 	r.host.Send(address(i), &m.report)
 }
@@ -164,14 +165,14 @@ type loader struct {
 }
 
 func (l loader) LoadFriends(_ context.Context, id presence.UserID) *actors.FriendsLoaded {
-	rows := make([]presence.Friendship, population.Degree)
+	rows := make([]model.Friendship, population.Degree)
 	for i, friend := range l.people.Friends(int(id - 1)) {
-		rows[i] = presence.Friendship{Friend: presence.UserID(friend + 1), Rev: 1}
+		rows[i] = model.Friendship{Friend: presence.UserID(friend + 1), Rev: 1}
 	}
 	return &actors.FriendsLoaded{Self: presence.PublicID(population.Name(int(id - 1))), Friends: rows, AsOf: 1}
 }
 
 func (l loader) LoadFriend(_ context.Context, id, friend presence.UserID) *actors.FriendLoaded {
 	all := l.people.Friends(int(id - 1))
-	return &actors.FriendLoaded{Friendship: presence.Friendship{Friend: friend, Rev: 1}, Friends: slices.Contains(all[:], int(friend-1))}
+	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend, Rev: 1}, Friends: slices.Contains(all[:], int(friend-1))}
 }

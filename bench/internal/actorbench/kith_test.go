@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/bench/internal/population"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -22,19 +23,19 @@ func TestViewsEqualBruteForce(t *testing.T) {
 func TestCheckFindsWrongViews(t *testing.T) {
 	p, err := population.New(400, 4)
 	require.NoError(t, err)
-	var near []presence.Near
+	var near []model.Near
 	for _, friend := range p.Friends(0) {
 		if d := Haversine(p.At(0, 0), p.At(friend, 0)); d <= population.Radius {
 			shown := &presence.Position{User: presence.PublicID(population.Name(friend)), At: p.At(friend, 0)}
-			near = append(near, presence.Near{Position: shown, Distance: float32(d)})
+			near = append(near, model.Near{Position: shown, Distance: float32(d)})
 		}
 	}
-	check := func(near []presence.Near, step int) error {
-		_, err := (&clients{views: []view{view{}.apply(&presence.Change{Near: near})}}).check(p, step)
+	check := func(near []model.Near, step int) error {
+		_, err := (&clients{views: []view{view{}.apply(&model.Change{Near: near})}}).check(p, step)
 		return err
 	}
 	require.NoError(t, check(near, 0))
 	require.ErrorContains(t, check(near, 1), "wrong entry")
 	require.ErrorContains(t, check(near[1:], 0), "does not see")
-	require.ErrorContains(t, check(append(near, presence.Near{Position: &presence.Position{User: "other"}}), 0), "not a friend")
+	require.ErrorContains(t, check(append(near, model.Near{Position: &presence.Position{User: "other"}}), 0), "not a friend")
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -143,7 +144,7 @@ func (cmd *deviceRevokeCommand) Run(c *console) error {
 	if cmd.Name == "" {
 		return usageError{errors.New("name a device with --name, or use --all")}
 	}
-	device, err := presence.ParseKeyName(cmd.Name)
+	device, err := model.ParseKeyName(cmd.Name)
 	if err != nil {
 		return usageError{err}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
@@ -60,10 +61,10 @@ func storeHistories(t *testing.T, cfg *config.Config, start int64) (rows []parqu
 	for k, name := range []string{"..", "auth0|a+b", "erased", "zed"} {
 		user, _, err := db.Ensure(t.Context(), presence.PublicID(name), presence.Millis(start))
 		require.NoError(t, err)
-		batch, unset := &presence.Batch{User: user.ID, Device: "=Zoë’s"}, presence.Unset()
+		batch, unset := &model.Batch{User: user.ID, Device: "=Zoë’s"}, presence.Unset()
 		for i := range []int64{4, 5001, 4, 4}[k] {
 			row := parquetRow{User: name, Device: "=Zoë’s", Seq: uint64(i), TS: start + i, Lat: -33.5, Lng: 151.25}
-			fix := presence.Fix{
+			fix := model.Fix{
 				At: geo.Point{Lat: -335_000_000, Lng: 1_512_500_000}, Seq: row.Seq, TS: presence.Millis(row.TS),
 				Accuracy: unset, Altitude: unset, Speed: unset, Heading: unset, Battery: unset,
 			}
@@ -74,8 +75,8 @@ func storeHistories(t *testing.T, cfg *config.Config, start int64) (rows []parqu
 			}
 			batch.Fixes, rows = append(batch.Fixes, fix), append(rows, row)
 		}
-		batch.Fixes = append(batch.Fixes, presence.Fix{Seq: 9999, TS: presence.Millis(start + 2)}) // at 0, 0: not exported
-		require.NoError(t, db.Append(t.Context(), []*presence.Batch{batch}))
+		batch.Fixes = append(batch.Fixes, model.Fix{Seq: 9999, TS: presence.Millis(start + 2)}) // at 0, 0: not exported
+		require.NoError(t, db.Append(t.Context(), []*model.Batch{batch}))
 	}
 	return rows
 }

@@ -7,6 +7,7 @@ import (
 	"unique"
 
 	"github.com/kith-nearby/kith/cmd/internal/trackfile"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -31,8 +32,8 @@ type historyAppender struct {
 
 // pendingRow is the part of a row that is stored.
 type pendingRow struct {
-	device unique.Handle[presence.DeviceID]
-	Fix    presence.Fix
+	device unique.Handle[model.DeviceID]
+	Fix    model.Fix
 }
 
 func (a *historyAppender) add(ctx context.Context, row trackfile.Row) error {
@@ -72,14 +73,14 @@ func (a *historyAppender) commit(ctx context.Context, rows []trackfile.Row) erro
 	if err != nil {
 		return err
 	}
-	var batches []*presence.Batch
-	var last *presence.Batch
+	var batches []*model.Batch
+	var last *model.Batch
 	for i, row := range rows {
 		if stored[i] {
 			continue
 		}
 		if last == nil || last.Device != row.Device || last.LastSeq() >= row.Fix.Seq { // seq rises within a batch
-			last = &presence.Batch{User: a.user, Device: row.Device}
+			last = &model.Batch{User: a.user, Device: row.Device}
 			batches = append(batches, last)
 		}
 		last.Fixes = append(last.Fixes, row.Fix)

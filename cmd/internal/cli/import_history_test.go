@@ -19,6 +19,7 @@ import (
 	"github.com/kith-nearby/kith/cmd/internal/trackfile"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/node"
@@ -51,13 +52,13 @@ func storeReports(t *testing.T, cfg *config.Config, start presence.Millis) {
 	defer db.Close()
 	ann, _, err := db.Ensure(t.Context(), "ann", start)
 	require.NoError(t, err)
-	for i, device := range []presence.DeviceID{"phone", "=Zoë’s; -1;", " padded ", "phone"} {
+	for i, device := range []model.DeviceID{"phone", "=Zoë’s; -1;", " padded ", "phone"} {
 		ts := start + presence.Millis(i)
-		fix := presence.Fix{
+		fix := model.Fix{
 			At: geo.Point{Lat: -335_000_001, Lng: int32(i)}, Seq: uint64(i), TS: ts, Sent: ts + presence.Millis(i%2)*90_000,
 			Accuracy: 8, Altitude: -2.5, Speed: presence.Unset(), Heading: 359.9, Battery: 0.8, Mock: i == 3,
 		}
-		require.NoError(t, db.Append(t.Context(), []*presence.Batch{{User: ann.ID, Device: device, Fixes: []presence.Fix{fix}}}))
+		require.NoError(t, db.Append(t.Context(), []*model.Batch{{User: ann.ID, Device: device, Fixes: []model.Fix{fix}}}))
 	}
 }
 
@@ -87,7 +88,7 @@ func TestImportHistoryReadsKithsExports(t *testing.T) {
 				var ann, bob httpapi.HistoryBody
 				require.NoError(t, api.call(t.Context(), http.MethodGet, "/v1/users/ann/history", &ann))
 				require.NoError(t, api.call(t.Context(), http.MethodGet, "/v1/users/bob/history", &bob))
-				for i, device := range []presence.DeviceID{"import:phone", "import:=Zoë’s; -1;", "import:padded", "import:phone"} {
+				for i, device := range []model.DeviceID{"import:phone", "import:=Zoë’s; -1;", "import:padded", "import:phone"} {
 					ann.Fixes[i].Device = device
 				}
 				require.Equal(t, ann, bob)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/cmd/internal/trackfile"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -35,20 +36,20 @@ func (p period) with(t presence.Millis) period {
 // Fixes do not record their import, so each call covers a gap between a device's earlier fixes.
 // The zero value knows of no earlier fixes.
 type importUndo struct {
-	earlier   map[presence.DeviceID][]period // in order
-	calls     map[undoGap]period             // at most maxUndoCalls
-	uncovered int                            // added fixes that no call deletes
+	earlier   map[model.DeviceID][]period // in order
+	calls     map[undoGap]period          // at most maxUndoCalls
+	uncovered int                         // added fixes that no call deletes
 }
 
 // undoGap is the time before one of a device's earlier periods, or after the last.
 type undoGap struct {
-	device presence.DeviceID
+	device model.DeviceID
 	index  int
 }
 
 // readEarlier notes when the user has imported fixes within a period. It keeps about limit periods.
 func (u *importUndo) readEarlier(ctx context.Context, history store.History, user presence.UserID, within period, limit int) error {
-	u.earlier = map[presence.DeviceID][]period{}
+	u.earlier = map[model.DeviceID][]period{}
 	q := store.HistoryQuery{User: user, From: within.first, To: within.last + 1, Limit: importCommit}
 	periods, joinWithin := 0, presence.Millis(0)
 	for {
@@ -91,7 +92,7 @@ func (u *importUndo) joinEarlier(gap presence.Millis) (remaining int) {
 }
 
 // add notes a fix that the import stores.
-func (u *importUndo) add(device presence.DeviceID, t presence.Millis) {
+func (u *importUndo) add(device model.DeviceID, t presence.Millis) {
 	earlier := u.earlier[device]
 	next, _ := slices.BinarySearchFunc(earlier, t, func(p period, t presence.Millis) int { return cmp.Compare(p.last, t) })
 	amongEarlier := next < len(earlier) && earlier[next].first <= t

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -29,8 +30,8 @@ func (h *fixedHistory) Query(context.Context, store.HistoryQuery) (page store.Hi
 func TestImportUndo_SparesEarlierFixesWithinAnyLimit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rows := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) store.HistoryRow {
-			device := rapid.SampledFrom([]presence.DeviceID{"import", "import:a"}).Draw(t, "device")
-			return store.HistoryRow{Device: device, Fix: presence.Fix{TS: presence.Millis(rapid.IntRange(1, 500).Draw(t, "time"))}}
+			device := rapid.SampledFrom([]model.DeviceID{"import", "import:a"}).Draw(t, "device")
+			return store.HistoryRow{Device: device, Fix: model.Fix{TS: presence.Millis(rapid.IntRange(1, 500).Draw(t, "time"))}}
 		}), 0, 300)
 		earlier, added, limit := rows.Draw(t, "earlier"), rows.Draw(t, "added"), rapid.IntRange(1, 300).Draw(t, "limit")
 		slices.SortFunc(earlier, func(a, b store.HistoryRow) int { return int(a.Fix.TS - b.Fix.TS) })

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kith-nearby/kith/cmd/internal/table"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -107,7 +108,7 @@ func (l *inviteeLayout) invitee(in *table.Reader, row table.Row, notes *fileNote
 	if table.Garbled(row.Field(l.name)) {
 		return invitee{}, fmt.Errorf("line %d, column %d: %w", row.Line, l.name+1, table.ErrEncoding)
 	}
-	name, err := presence.ParseName(fromCellText(row.Field(l.name)))
+	name, err := model.ParseName(fromCellText(row.Field(l.name)))
 	if err != nil {
 		return invitee{}, fmt.Errorf("line %d, column %d: %w", row.Line, l.name+1, err)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/cmd/internal/trackfile"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
@@ -87,7 +88,7 @@ func readRecording(c *console, name string, format trackFormat, notes *fileNotes
 	if format.User != "" && format.Only == "" && len(s.People.Items) > 1 {
 		notes.add("warning: the file has several people, and --user merges them into one track; choose one with --only")
 	}
-	t := collector{recording: recording{outliers: s.Outlier.Count}, user: format.User, notes: notes, index: map[trackID]int{}, devices: map[presence.PublicID][]presence.DeviceID{}}
+	t := collector{recording: recording{outliers: s.Outlier.Count}, user: format.User, notes: notes, index: map[trackID]int{}, devices: map[presence.PublicID][]model.DeviceID{}}
 	if _, err := readTracks(c, in, "reading", t.add); err != nil {
 		return nil, err
 	}
@@ -121,8 +122,8 @@ type collector struct {
 	recording
 	user    string // of all rows; "" = each names its own
 	notes   *fileNotes
-	index   map[trackID]int                           // into tracks
-	devices map[presence.PublicID][]presence.DeviceID // the first maxDevices of each user
+	index   map[trackID]int                        // into tracks
+	devices map[presence.PublicID][]model.DeviceID // the first maxDevices of each user
 }
 
 func (t *collector) add(row trackfile.Row) error {
@@ -154,7 +155,7 @@ func (t *collector) add(row trackfile.Row) error {
 	return nil
 }
 
-func clientFix(f *presence.Fix) kith.Fix {
+func clientFix(f *model.Fix) kith.Fix {
 	optional := func(v float32) *float64 {
 		if !presence.IsSet(v) {
 			return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 func TestToken_ListsPools(t *testing.T) {
@@ -21,5 +21,5 @@ func TestToken_ListsPools(t *testing.T) {
 	require.NoError(t, err)
 	claims, err := auth.User(strings.TrimSpace(out.String()), time.Now())
 	require.NoError(t, err)
-	require.Equal(t, presence.NewPools([]string{"fair", "Paris, day 2"}), claims.Pools)
+	require.Equal(t, model.NewPools([]string{"fair", "Paris, day 2"}), claims.Pools)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"iter"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
@@ -18,7 +19,7 @@ type Server interface {
 	Failed() <-chan error
 	Close(ctx context.Context) error
 	ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, error]) error
-	SetCards(ctx context.Context, people []presence.Person) error
+	SetCards(ctx context.Context, people []model.Person) error
 	PutRoom(ctx context.Context, id presence.RoomID, s node.RoomSettings) (created bool, err error)
 	// Lead calls work with a running node. If that node is killed, it ends the context of work, and
 	// calls work again with another.

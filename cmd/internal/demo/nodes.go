@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const (
@@ -276,7 +276,7 @@ func (d *devNodes) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair
 }
 
 // SetCards gives people names and colours, see node.Common.
-func (d *devNodes) SetCards(ctx context.Context, people []presence.Person) error {
+func (d *devNodes) SetCards(ctx context.Context, people []model.Person) error {
 	return d.common.SetCards(ctx, people)
 }
 

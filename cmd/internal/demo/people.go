@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/sim"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/node"
@@ -55,7 +56,7 @@ type Town struct {
 	personas []Persona
 	pairs    []store.Pair
 	streets  *sim.Streets // nil = none are known there
-	cards    []presence.Person
+	cards    []model.Person
 	auth     *edge.Auth // once they have moved in
 }
 
@@ -126,7 +127,7 @@ func named(user string) string {
 }
 
 func (t *Town) name(user, name string) {
-	t.cards = append(t.cards, presence.Person{User: presence.PublicID(user), Card: presence.Card{Name: name}})
+	t.cards = append(t.cards, model.Person{User: presence.PublicID(user), Card: presence.Card{Name: name}})
 }
 
 // around is a degree near the middle for the i-th person: the first is there,

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/presence"
@@ -70,7 +71,7 @@ func (t *Town) Ride(ctx context.Context, n Server, kinds []node.Kind, w io.Write
 // roomKinds returns the kind of each room of the demo; "" is a room without an actor.
 func roomKinds(kinds []node.Kind) (names []string) {
 	for _, k := range kinds {
-		if k.Scope == node.Room && len(names) < presence.MaxRooms {
+		if k.Scope == node.Room && len(names) < model.MaxRooms {
 			names = append(names, k.Spec.Name)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // describe writes a row's device, time and position, and the measurements that it has.
@@ -188,7 +188,7 @@ func TestOnePersonCanBeChosen(t *testing.T) {
 func TestAPointWithADeviceRepeatsItsEarlierImport(t *testing.T) {
 	rows, _, err := readAll(strings.NewReader("device,time,lat,lng\na,1709287200,1,2"))
 	assert.NoError(t, err)
-	for device, want := range map[presence.DeviceID]bool{Device: true, "import:a": true, "phone": true, "import:b": false} {
+	for device, want := range map[model.DeviceID]bool{Device: true, "import:a": true, "phone": true, "import:b": false} {
 		assert.Equal(t, want, rows[0].Repeats(device, &rows[0].Fix), device)
 	}
 }

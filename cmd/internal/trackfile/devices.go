@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/kith-nearby/kith/cmd/internal/table"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // device is one that a file names without naming its owner.
@@ -23,7 +23,7 @@ type devices struct {
 	trackers [2]*device // the first, and another; preferably one in a track with another name
 }
 
-func (all *devices) add(column, name string, t *track, f *presence.Fix) {
+func (all *devices) add(column, name string, t *track, f *model.Fix) {
 	d := all.byName[name]
 	if d == nil {
 		if len(all.byName) == maxNames || len(name) > maxValue {

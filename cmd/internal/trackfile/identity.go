@@ -9,22 +9,22 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // Device is the device of points that name none.
-const Device presence.DeviceID = "import"
+const Device model.DeviceID = "import"
 
 // The results of deviceFor and seqFor are stored. If they changed, repeating an import would
 // add its rows again.
 
 // deviceFor returns the name under which fixes of a device are imported.
-func deviceFor(name presence.DeviceID) presence.DeviceID {
+func deviceFor(name model.DeviceID) model.DeviceID {
 	if name != Device && !strings.HasPrefix(string(name), string(Device)+":") {
 		name = Device + ":" + name
 	}
-	if presence.DeviceCalled(string(name)) != name {
-		return presence.DeviceID(fmt.Sprintf("%s:%016x", Device, xxhash.Sum64String(string(name))))
+	if model.DeviceCalled(string(name)) != name {
+		return model.DeviceID(fmt.Sprintf("%s:%016x", Device, xxhash.Sum64String(string(name))))
 	}
 	// Programs that save a file again may decompose accents, change spaces, or write 7 as 7.0.
 	plain := norm.NFC.String(strings.ReplaceAll(string(name), "\u00a0", " "))
@@ -34,7 +34,7 @@ func deviceFor(name presence.DeviceID) presence.DeviceID {
 	if len(plain) > len(name) { // it might exceed the limit
 		return name
 	}
-	return presence.DeviceID(plain)
+	return model.DeviceID(plain)
 }
 
 // seqFor tells apart points of the same time, which Google's files have because they round
@@ -49,7 +49,7 @@ func seqFor(at geo.Point) uint64 {
 
 // Repeats reports whether r is a copy of a stored fix: it was imported before, or the file is
 // an export of that fix. GPX exports have no seq, and spreadsheets alter device names.
-func (r *Row) Repeats(device presence.DeviceID, stored *presence.Fix) bool {
+func (r *Row) Repeats(device model.DeviceID, stored *model.Fix) bool {
 	sameSeq, samePlace := r.Fix.Seq == stored.Seq, r.Fix.At == stored.At
 	switch {
 	case r.Fix.TS != stored.TS:

@@ -5,11 +5,11 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 func TestTF2_ADeviceSurvivesSavingTheFileAgain(t *testing.T) {
-	for saved, want := range map[presence.DeviceID]presence.DeviceID{
+	for saved, want := range map[model.DeviceID]model.DeviceID{
 		"Zoe\u0308": "import:Zoë", "my\u00a0phone": "import:my phone", "-123456.0": "import:-123456", "watch 2.0": "import:watch 2.0",
 	} {
 		row := Row{Device: deviceFor(saved)}

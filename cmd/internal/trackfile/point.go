@@ -13,6 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/cmd/internal/table"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -122,7 +123,7 @@ func (r *reader) addIn(l *layout, p point) error {
 		r.flaw(1, fmt.Errorf("the time %w", err))
 	case !known:
 		r.count(&r.NoTime)
-	case !r.Replay && (ts < wire.MinTime || ts > r.Now+presence.Ahead):
+	case !r.Replay && (ts < wire.MinTime || ts > r.Now+model.Ahead):
 		r.count(&r.BadTime)
 	default:
 		row := r.row(&p, at, ts)
@@ -163,7 +164,7 @@ func (r *reader) choose(user, device string) (bool, error) {
 }
 
 func (r *reader) row(p *point, at geo.Point, ts presence.Millis) Row {
-	row := Row{User: p[fUser], Line: r.line, Device: Device, Fix: presence.Fix{At: at, Seq: seqFor(at), TS: ts, Sent: ts}}
+	row := Row{User: p[fUser], Line: r.line, Device: Device, Fix: model.Fix{At: at, Seq: seqFor(at), TS: ts, Sent: ts}}
 	name := p[fDevice]
 	if seq, ok := whole(p[fSeq]); ok && name != "" {
 		row.Fix.Seq = seq
@@ -174,7 +175,7 @@ func (r *reader) row(p *point, at geo.Point, ts presence.Millis) Row {
 		name = r.Device
 	}
 	if name != "" {
-		row.Device = deviceFor(presence.DeviceID(name))
+		row.Device = deviceFor(model.DeviceID(name))
 	}
 	return row
 }
@@ -196,12 +197,12 @@ var errValue = errors.New("is out of range")
 
 // measure reads the optional values. An invalid or ambiguous one is left out. Only an ambiguous
 // accuracy in a table is an error: the user can correct it, and the fix would seem exact without it.
-func (r *reader) measure(l *layout, p *point, f *presence.Fix) error {
+func (r *reader) measure(l *layout, p *point, f *model.Fix) error {
 	for i, m := range [...]struct {
 		value       *float32
 		least, most float64
 	}{
-		{&f.Accuracy, 0, presence.MaxAccuracy},
+		{&f.Accuracy, 0, model.MaxAccuracy},
 		{&f.Altitude, -wire.MaxAltitude, wire.MaxAltitude},
 		{&f.Speed, 0, wire.MaxSpeed},
 		{&f.Heading, 0, 360},
@@ -250,8 +251,8 @@ func (r *reader) quantity(l *layout, p *point, field int) (float64, error) {
 	switch {
 	case err != nil:
 		return 0, err
-	case field == fAccuracy && r.Replay && (v < 0 || v > presence.MaxAccuracy):
-		return presence.MaxAccuracy, nil // as a node reads it
+	case field == fAccuracy && r.Replay && (v < 0 || v > model.MaxAccuracy):
+		return model.MaxAccuracy, nil // as a node reads it
 	case field == fHeading && v != -1 && (r.Replay || -180 <= v && v < 0):
 		return math.Mod(math.Mod(v, 360)+360, 360), nil
 	case field == fBattery && factor == 0 && !l.export:

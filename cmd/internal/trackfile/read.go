@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/cmd/internal/table"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,14 +22,14 @@ import (
 type Row struct {
 	User   string // as the file names the person; "" = it does not
 	Line   int    // 0 in formats that have no rows
-	Device presence.DeviceID
-	Fix    presence.Fix
+	Device model.DeviceID
+	Fix    model.Fix
 }
 
 // Options says how the input is read.
 type Options struct {
 	Zone     *time.Location  // of times without an offset; nil = not given, which is UTC unless a title says otherwise
-	Now      presence.Millis // points from later than presence.Ahead after it are skipped
+	Now      presence.Millis // points from later than model.Ahead after it are skipped
 	Oldest   presence.Millis // earlier fixes are counted as expired
 	Only     string          // read only the points of this person, track or device
 	Device   string          // of points that name none

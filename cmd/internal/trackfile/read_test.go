@@ -13,6 +13,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -58,8 +59,8 @@ const unset = -math.MaxFloat32
 
 // walk is what every file of walks holds. The seqs are stored, and must never change.
 var walk = []Row{
-	{Device: Device, Fix: presence.Fix{At: geo.Point{Lat: 471_412_345, Lng: -95_200_000}, Seq: 26347, TS: noon, Sent: noon, Accuracy: unset, Altitude: unset, Speed: unset, Heading: unset, Battery: unset}},
-	{Device: Device, Fix: presence.Fix{At: geo.Point{Lat: 471_420_000, Lng: -95_210_000}, Seq: 5811, TS: noon + 60_000, Sent: noon + 60_000, Accuracy: unset, Altitude: unset, Speed: unset, Heading: unset, Battery: unset}},
+	{Device: Device, Fix: model.Fix{At: geo.Point{Lat: 471_412_345, Lng: -95_200_000}, Seq: 26347, TS: noon, Sent: noon, Accuracy: unset, Altitude: unset, Speed: unset, Heading: unset, Battery: unset}},
+	{Device: Device, Fix: model.Fix{At: geo.Point{Lat: 471_420_000, Lng: -95_210_000}, Seq: 5811, TS: noon + 60_000, Sent: noon + 60_000, Accuracy: unset, Altitude: unset, Speed: unset, Heading: unset, Battery: unset}},
 }
 
 var walks = map[string]string{
@@ -268,9 +269,9 @@ func FuzzRead(f *testing.F) {
 		rows, s, err := readAll(strings.NewReader(text))
 		require.Len(t, rows, s.Fixes)
 		for _, r := range rows {
-			require.True(t, r.Fix.At.Valid() && r.Fix.TS >= wire.MinTime && r.Fix.TS <= now+presence.Ahead && r.Fix.Seq <= wire.MaxSeq)
+			require.True(t, r.Fix.At.Valid() && r.Fix.TS >= wire.MinTime && r.Fix.TS <= now+model.Ahead && r.Fix.Seq <= wire.MaxSeq)
 			require.Regexp(t, "^import($|:)", r.Device)
-			require.Equal(t, r.Device, presence.DeviceCalled(string(r.Device)))
+			require.Equal(t, r.Device, model.DeviceCalled(string(r.Device)))
 			require.True(t, r.Repeats(r.Device, &r.Fix))
 		}
 		if err == nil {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/cmd/internal/table"
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // track is a part of a file that one device recorded: a trk of GPX, an Activity of TCX, a line of
@@ -90,7 +90,7 @@ func whyNothing(others int, virtual bool) string {
 
 // compare records where a fix puts the person. Fixes that name their person need no comparison,
 // and neither do the devices in an export of Kith or Google, which is of one account.
-func (r *reader) compare(l *layout, p *point, f *presence.Fix) {
+func (r *reader) compare(l *layout, p *point, f *model.Fix) {
 	if r.track != nil {
 		r.track.fixes++
 	}
@@ -175,11 +175,11 @@ type sample[S comparable] struct {
 func (o *overlap[S]) conflicts() bool { return o.apart*10 > o.apart+o.together }
 
 // add is addAfter for sources that follow one another.
-func (o *overlap[S]) add(source S, f *presence.Fix) { o.addAfter(&o.last, source, f) }
+func (o *overlap[S]) add(source S, f *model.Fix) { o.addAfter(&o.last, source, f) }
 
 // addAfter samples the way from the previous fix to f. It leaves out a source's first fix, because
 // consecutive tracks often share that moment but not its position.
-func (o *overlap[S]) addAfter(previous *leg[S], source S, f *presence.Fix) {
+func (o *overlap[S]) addAfter(previous *leg[S], source S, f *model.Fix) {
 	last, start, end := *previous, previous.time, int64(f.TS)/1000
 	if *previous = (leg[S]{source, f.At, end}); last.source != source {
 		return

@@ -10,6 +10,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -60,8 +61,8 @@ func inspectType(t reflect.Type, within map[reflect.Type]bool) (addresses bool, 
 // renumbering converts the addresses in a received value. Each node numbers the others
 // independently, so only the two ends of the link can be identified.
 type renumbering struct {
-	from   presence.Node // this node's number for the sender
-	here   presence.Node // the sender's number for this node
+	from   mesh.Node // this node's number for the sender
+	here   mesh.Node // the sender's number for this node
 	placed []actors.Kind
 }
 

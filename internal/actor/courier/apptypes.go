@@ -12,6 +12,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -100,7 +101,7 @@ func content(m actors.Message) any {
 }
 
 // pack encodes m for a node, or returns nil if m cannot cross.
-func (a *appTypes) pack(m actors.Message, to presence.Node, now presence.Micros) *packed {
+func (a *appTypes) pack(m actors.Message, to mesh.Node, now presence.Micros) *packed {
 	p, ok := &packed{body: make([]byte, 0, 64)}, false
 	switch m := m.(type) {
 	case *actors.Question:
@@ -139,7 +140,7 @@ func (a *appTypes) answer(m *actors.Response) (value any, failure uint8) {
 	return cmp.Or(fmt.Sprint(err), fmt.Sprintf("%T", err)), actors.FailedType // Sprint survives a nil pointer
 }
 
-func (a *appTypes) appendContent(b []byte, v any, to presence.Node, now presence.Micros) (_ []byte, ok bool) {
+func (a *appTypes) appendContent(b []byte, v any, to mesh.Node, now presence.Micros) (_ []byte, ok bool) {
 	if v == nil {
 		return append(b, 0), true
 	}
@@ -149,7 +150,7 @@ func (a *appTypes) appendContent(b []byte, v any, to presence.Node, now presence
 	return a.appendNamed(append(b, namedType), v, to)
 }
 
-func (a *appTypes) appendNamed(b []byte, v any, to presence.Node) (_ []byte, ok bool) {
+func (a *appTypes) appendNamed(b []byte, v any, to mesh.Node) (_ []byte, ok bool) {
 	t := a.byType[reflect.TypeOf(v)]
 	if t == nil {
 		return b, false
@@ -161,7 +162,7 @@ func (a *appTypes) appendNamed(b []byte, v any, to presence.Node) (_ []byte, ok 
 
 // readHeader decodes a Question, a Response or a Tracked without its content. b continues with
 // the content's item type. The result is nil for other items, and for one that is too short.
-func readHeader(b []byte, number byte, from presence.Node) (_ actors.Message, rest []byte) {
+func readHeader(b []byte, number byte, from mesh.Node) (_ actors.Message, rest []byte) {
 	le := binary.LittleEndian
 	switch {
 	case number == questionType && len(b) >= askHeader && len(b) >= askHeader+int(b[8]):
@@ -177,7 +178,7 @@ func readHeader(b []byte, number byte, from presence.Node) (_ actors.Message, re
 }
 
 // unpack decodes what pack made. The name is for the log.
-func (a *appTypes) unpack(b []byte, number byte, from presence.Node, now presence.Micros) (_ actors.Message, name string, _ outcome) {
+func (a *appTypes) unpack(b []byte, number byte, from mesh.Node, now presence.Micros) (_ actors.Message, name string, _ outcome) {
 	header, b := readHeader(b, number, from)
 	if header != nil {
 		number, b = b[0], b[1:]
@@ -203,7 +204,7 @@ func (a *appTypes) unpack(b []byte, number byte, from presence.Node, now presenc
 	return m, name, delivered
 }
 
-func (a *appTypes) readContent(b []byte, number byte, from presence.Node, now presence.Micros) (_ any, name string, _ outcome) {
+func (a *appTypes) readContent(b []byte, number byte, from mesh.Node, now presence.Micros) (_ any, name string, _ outcome) {
 	switch {
 	case number == 0:
 		return nil, "", delivered
@@ -219,11 +220,11 @@ func (a *appTypes) readContent(b []byte, number byte, from presence.Node, now pr
 	return m, "", delivered
 }
 
-func (a *appTypes) readNamed(b []byte, from presence.Node) (_ any, name string, result outcome) {
+func (a *appTypes) readNamed(b []byte, from mesh.Node) (_ any, name string, result outcome) {
 	if len(b) < 2 || len(b) < 2+int(b[1]) {
 		return nil, "", badItem
 	}
-	here, end := presence.Node(b[0]), 2+int(b[1])
+	here, end := mesh.Node(b[0]), 2+int(b[1])
 	t := a.byName[string(b[2:end])]
 	if t == nil {
 		return nil, string(b[2:end]), unknownItem

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -82,7 +83,7 @@ func TestC10_registered_types_cross(t *testing.T) {
 func TestC10_addresses_are_renumbered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, log := appLoop(t, testTypes)
-		at := func(kind actors.Kind, node presence.Node) actors.Address {
+		at := func(kind actors.Kind, node mesh.Node) actors.Address {
 			return actors.Address{Kind: kind, Node: node, ID: 9}
 		}
 		sent := &referral{To: at(100, 0), Others: map[string][]actors.Address{"a": {at(100, 1), at(placedKind, 0), at(placedKind, 5), {}}}}

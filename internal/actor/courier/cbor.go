@@ -10,6 +10,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -35,7 +37,7 @@ func appendCBOR(b []byte, now presence.Micros, m actors.Message) (_ []byte, ok b
 }
 
 // readCBOR fills m from what appendCBOR wrote, and reports whether the result is valid.
-func readCBOR(b []byte, from presence.Node, now presence.Micros, m actors.Message) bool {
+func readCBOR(b []byte, from mesh.Node, now presence.Micros, m actors.Message) bool {
 	if len(b) < 8 || cborDecoder.Unmarshal(b[8:], m) != nil {
 		return false
 	}
@@ -45,7 +47,7 @@ func readCBOR(b []byte, from presence.Node, now presence.Micros, m actors.Messag
 
 // arrival says where a message came from, and what time it is at both nodes.
 type arrival struct {
-	from      presence.Node
+	from      mesh.Node
 	sent, now presence.Micros
 }
 
@@ -88,7 +90,7 @@ func (a *arrival) accept(v reflect.Value) bool {
 // acceptValue applies the rules of single types to the value that p points to.
 func (a *arrival) acceptValue(p any) bool {
 	switch p := p.(type) {
-	case *presence.Node:
+	case *mesh.Node:
 		*p = a.from
 	case *presence.Micros:
 		if *p != 0 {
@@ -104,15 +106,15 @@ func (a *arrival) acceptValue(p any) bool {
 		_, err := presence.ParseExistingID(strings.TrimPrefix(string(*p), "#")) // marks a room's actor
 		return *p == "" || err == nil
 	case *presence.Position:
-		return p.Lasts >= 0 && p.Lasts <= presence.LongestLasts
+		return p.Lasts >= 0 && p.Lasts <= model.LongestLasts
 	case *actors.RoomChanged:
 		return p.Room != nil
 	case *actors.News:
 		return p.News != nil
-	case *presence.RoomNews:
-		return (p.Event != presence.RoomState || p.State != nil) &&
-			(p.Event != presence.PeerCame && p.Event != presence.AbsentChanged || p.Peer != nil) &&
-			(p.Event != presence.RoomSaid || p.Message != nil)
+	case *model.RoomNews:
+		return (p.Event != model.RoomState || p.State != nil) &&
+			(p.Event != model.PeerCame && p.Event != model.AbsentChanged || p.Peer != nil) &&
+			(p.Event != model.RoomSaid || p.Message != nil)
 	}
 	return true
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/work/throttle"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,9 +21,9 @@ import (
 type Link interface {
 	// Send sends a batch, after all before. It waits while that node takes nothing, and
 	// fails if the batch is lost. The memory may be used again at once.
-	Send(to presence.Node, batch []byte) error
+	Send(to mesh.Node, batch []byte) error
 	// Lost says that something for that node was dropped: both nodes resync.
-	Lost(to presence.Node)
+	Lost(to mesh.Node)
 }
 
 const (
@@ -66,7 +67,7 @@ type Courier struct {
 	mu      sync.Mutex
 	closed  bool
 	scratch []byte        // for the batches that senders write
-	nodes   [1 << 8]*node // by presence.Node; nil = nothing was ever sent or received
+	nodes   [1 << 8]*node // by mesh.Node; nil = nothing was ever sent or received
 }
 
 // lane is a queue for one other node, with a pump of its own.
@@ -179,13 +180,13 @@ func (c *Courier) queueLocked(to actors.Address, e envelope) *lane {
 	return &n.lane
 }
 
-func (c *Courier) node(number presence.Node) *node {
+func (c *Courier) node(number mesh.Node) *node {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.nodeLocked(number)
 }
 
-func (c *Courier) nodeLocked(number presence.Node) *node {
+func (c *Courier) nodeLocked(number mesh.Node) *node {
 	if c.nodes[number] == nil {
 		n := &node{lane: newLane(), app: newLane(), turn: make(chan struct{}, 1), splitting: make(chan struct{}, 1)}
 		n.reader = reader{from: number, take: n.deliverEach, types: c.types}
@@ -201,12 +202,12 @@ func (c *Courier) nodeLocked(number presence.Node) *node {
 }
 
 // pumpLocked wakes the pump of a lane, or starts it.
-func (c *Courier) pumpLocked(to presence.Node, n *node, l *lane) {
+func (c *Courier) pumpLocked(to mesh.Node, n *node, l *lane) {
 	c.startPumpLocked(to, n, l)
 	signal(l.work)
 }
 
-func (c *Courier) startPumpLocked(to presence.Node, n *node, l *lane) {
+func (c *Courier) startPumpLocked(to mesh.Node, n *node, l *lane) {
 	if !l.pumping && !c.closed {
 		l.pumping = true
 		c.pumps.Go(func() { c.pump(to, n, l) })
@@ -214,7 +215,7 @@ func (c *Courier) startPumpLocked(to presence.Node, n *node, l *lane) {
 }
 
 // reportLoss has the pump tell the link that a message to or from a node was dropped.
-func (c *Courier) reportLoss(with presence.Node, n *node) {
+func (c *Courier) reportLoss(with mesh.Node, n *node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n.lost = true
@@ -231,7 +232,7 @@ func signal(c chan<- struct{}) {
 }
 
 // relieve makes room for a node that is slow.
-func (c *Courier) relieve(to presence.Node, n *node) {
+func (c *Courier) relieve(to mesh.Node, n *node) {
 	c.metrics.drop(outdated, n.waiting.thin())
 	if len(n.waiting.ids) > c.cfg.Most/2 {
 		c.abandon(to, n, &n.lane)
@@ -239,7 +240,7 @@ func (c *Courier) relieve(to presence.Node, n *node) {
 }
 
 // abandon drops all that waits in a lane, as a loss on the link. It needs c.mu.
-func (c *Courier) abandon(to presence.Node, n *node, l *lane) {
+func (c *Courier) abandon(to mesh.Node, n *node, l *lane) {
 	c.metrics.drop(tooMany, len(l.waiting.ids))
 	c.logDrop(to, tooMany, severalTypes)
 	l.waiting, l.lost = outbox{}, true
@@ -247,7 +248,7 @@ func (c *Courier) abandon(to presence.Node, n *node, l *lane) {
 }
 
 // pump hands what waits in a lane to the link, until the courier is closed.
-func (c *Courier) pump(to presence.Node, n *node, l *lane) {
+func (c *Courier) pump(to mesh.Node, n *node, l *lane) {
 	var (
 		load  outbox
 		batch []byte
@@ -305,7 +306,7 @@ func drain(c <-chan struct{}) {
 }
 
 // carry sends a load in batches. b is memory for them, which comes back.
-func (c *Courier) carry(to presence.Node, n *node, l *lane, load *outbox, b []byte) []byte {
+func (c *Courier) carry(to mesh.Node, n *node, l *lane, load *outbox, b []byte) []byte {
 	b = b[:0]
 	ids, items, now := load.ids, 0, c.now()
 	for _, p := range load.parcels {
@@ -351,7 +352,7 @@ func (n *node) listsOf(l *lane) *sentLists {
 
 // transmit sends items that fit a batch, or a single larger one. The link itself reports
 // what it fails to send.
-func (c *Courier) transmit(to presence.Node, n *node, b []byte, items int) {
+func (c *Courier) transmit(to mesh.Node, n *node, b []byte, items int) {
 	var err error
 	if len(b) <= batchSize {
 		err = c.sendBatch(to, n, b)
@@ -372,17 +373,17 @@ func (c *Courier) transmit(to presence.Node, n *node, b []byte, items int) {
 	n.sent.Add(int64(items))
 }
 
-func (c *Courier) sendBatch(to presence.Node, n *node, b []byte) error {
+func (c *Courier) sendBatch(to mesh.Node, n *node, b []byte) error {
 	n.turn <- struct{}{}
 	defer func() { <-n.turn }()
 	return c.link.Send(to, b)
 }
 
 // Receive takes a batch that came over the link.
-func (c *Courier) Receive(from presence.Node, batch []byte) { c.ReceiveWith(from, batch, c.deliver) }
+func (c *Courier) Receive(from mesh.Node, batch []byte) { c.ReceiveWith(from, batch, c.deliver) }
 
 // ReceiveWith is Receive with another function in place of the one that was passed to Open.
-func (c *Courier) ReceiveWith(from presence.Node, batch []byte, deliver func(actors.Delivery)) {
+func (c *Courier) ReceiveWith(from mesh.Node, batch []byte, deliver func(actors.Delivery)) {
 	n := c.node(from)
 	n.reading.Lock()
 	defer n.reading.Unlock()
@@ -400,7 +401,7 @@ func (c *Courier) ReceiveWith(from presence.Node, batch []byte, deliver func(act
 }
 
 // Resync tells the courier that the link to a node may have lost something.
-func (c *Courier) Resync(with presence.Node) { c.node(with).staleLists.Store(true) }
+func (c *Courier) Resync(with mesh.Node) { c.node(with).staleLists.Store(true) }
 
 // Close takes nothing more, and returns when what waited is with the link or lost, or
 // ctx ends. Then what is left ends with the link.

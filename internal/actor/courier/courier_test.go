@@ -13,6 +13,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,7 +22,7 @@ import (
 func TestMain(m *testing.M) { os.Exit(leak.Check(m.Run, nil)) }
 
 func says(from presence.UserID, v int) *actors.Told {
-	return &actors.Told{From: from, Version: presence.Version(v), Position: &presence.Position{}}
+	return &actors.Told{From: from, Version: model.Version(v), Position: &presence.Position{}}
 }
 
 // heard is one message at one user.
@@ -80,10 +82,10 @@ func TestC4_thin_keeps_the_newest_of_each_pair(t *testing.T) {
 type slow struct {
 	batches chan []byte
 	ended   chan struct{}
-	lost    []presence.Node
+	lost    []mesh.Node
 }
 
-func (s *slow) Send(_ presence.Node, b []byte) error {
+func (s *slow) Send(_ mesh.Node, b []byte) error {
 	select {
 	case s.batches <- slices.Clone(b):
 		return nil
@@ -92,7 +94,7 @@ func (s *slow) Send(_ presence.Node, b []byte) error {
 	}
 }
 
-func (s *slow) Lost(to presence.Node) { s.lost = append(s.lost, to) }
+func (s *slow) Lost(to mesh.Node) { s.lost = append(s.lost, to) }
 
 func newCourier(t *testing.T, most int) (*Courier, *slow, *[]heard) {
 	var got []heard
@@ -105,7 +107,7 @@ func newCourier(t *testing.T, most int) (*Courier, *slow, *[]heard) {
 	return c, link, &got
 }
 
-func deliveries(node presence.Node, m actors.Message, to ...presence.UserID) (all []actors.Delivery) {
+func deliveries(node mesh.Node, m actors.Message, to ...presence.UserID) (all []actors.Delivery) {
 	for _, id := range to {
 		d := actors.Delivery{To: actors.User(id), Message: m}
 		d.To.Node = node
@@ -120,14 +122,14 @@ func TestC5_what_several_friends_are_told_crosses_once(t *testing.T) {
 		m := says(7, 1)
 		var turn []actors.Delivery
 		for id := range presence.UserID(10) { // friends at two nodes, in turn
-			turn = append(turn, deliveries(presence.Node(1+id%2), m, id+1)...)
+			turn = append(turn, deliveries(mesh.Node(1+id%2), m, id+1)...)
 		}
 		c.Send(turn)
 		first, second := <-link.batches, <-link.batches
 		require.Equal(t, len(first), len(second))
 		c.Receive(3, first)
 		require.Len(t, *got, 5)
-		require.Equal(t, presence.Node(3), (*got)[0].msg.(*actors.Told).Node)
+		require.Equal(t, mesh.Node(3), (*got)[0].msg.(*actors.Told).Node)
 		for _, one := range *got {
 			require.Same(t, (*got)[0].msg, one.msg)
 		}
@@ -149,7 +151,7 @@ func TestC6_a_node_that_takes_nothing(t *testing.T) {
 		c.Receive(2, <-link.batches)
 		last := (*got)[len(*got)-1]
 		require.Equal(t, heard{2, last.msg}, last)
-		require.Equal(t, presence.Version(999), last.msg.(*actors.Told).Version)
+		require.Equal(t, model.Version(999), last.msg.(*actors.Told).Version)
 		require.Empty(t, link.lost)
 
 		c.Send(deliveries(1, says(7, 0), 1))
@@ -159,7 +161,7 @@ func TestC6_a_node_that_takes_nothing(t *testing.T) {
 		}
 		<-link.batches
 		require.Empty(t, <-link.batches, "the other node hears that something is missing")
-		require.Equal(t, []presence.Node{1}, link.lost)
+		require.Equal(t, []mesh.Node{1}, link.lost)
 		require.NotEmpty(t, <-link.batches)
 		close(link.ended)
 		c.Close(context.Background())

@@ -26,7 +26,7 @@
 //	    unless it is an application's message or part of an Ask.
 //	C8  A message of up to 16 MiB arrives whole or not at all. If a part is lost, both
 //	    nodes resync.
-//	C9  Every presence.Node in a received message of the table is the sender's node.
+//	C9  Every mesh.Node in a received message of the table is the sender's node.
 //	C10 An application's message crosses if both nodes list its type in Config.Types. If not,
 //	    or if it is too large, it fails alone: it is logged without its contents, and its asker
 //	    or its tracking sender is told why.

@@ -1,6 +1,6 @@
 package courier
 
-import "github.com/kith-nearby/kith/presence"
+import "github.com/kith-nearby/kith/internal/mesh"
 
 // dropped is the subject of a log line.
 type dropped struct {
@@ -17,7 +17,7 @@ var dropAdvice = [dropReasons]string{
 	bad:     "the value cannot be decoded, or has the address of an actor on a third node",
 }
 
-func (c *Courier) logDrop(with presence.Node, why dropReason, name string) {
+func (c *Courier) logDrop(with mesh.Node, why dropReason, name string) {
 	if c.cfg.Log == nil {
 		return
 	}

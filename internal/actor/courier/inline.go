@@ -4,13 +4,13 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // inlineLink is a Link that a sender can write to without waiting; see cluster.Streams.
 type inlineLink interface {
-	Enqueue(to presence.Node, batch []byte) bool
-	Flush(to presence.Node)
+	Enqueue(to mesh.Node, batch []byte) bool
+	Flush(to mesh.Node)
 }
 
 // A sender writes at most this many deliveries itself, with this many bytes of encoded messages.
@@ -20,7 +20,7 @@ const (
 )
 
 // queuedLocked notes a new message in a lane. Unless it wakes the pump, dispatch does that later.
-func (c *Courier) queuedLocked(to presence.Node, n *node, l *lane) {
+func (c *Courier) queuedLocked(to mesh.Node, n *node, l *lane) {
 	if c.inline == nil || len(l.waiting.ids) > inlineMost {
 		c.pumpLocked(to, n, l)
 		return
@@ -33,7 +33,7 @@ func (c *Courier) dispatch(all ...actors.Delivery) {
 	if c.inline == nil {
 		return
 	}
-	var seen presence.Nodes
+	var seen mesh.Nodes
 	for i := range all {
 		to := all[i].To.Node
 		if seen.Has(to) {
@@ -46,7 +46,7 @@ func (c *Courier) dispatch(all ...actors.Delivery) {
 }
 
 // enqueue reports whether it has passed a batch to the link that needs a Flush.
-func (c *Courier) enqueue(to presence.Node) (flush bool) {
+func (c *Courier) enqueue(to mesh.Node) (flush bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := c.nodes[to]
@@ -70,7 +70,7 @@ func (c *Courier) enqueue(to presence.Node) (flush bool) {
 // A system call for each message of a burst would cost far more than the pump. So the last batch
 // must have been small, and either Config.Wait has passed, or the other node has sent something
 // since and an urgent message may be the next step of an exchange.
-func (c *Courier) enqueueLocked(to presence.Node, n *node, l *lane) bool {
+func (c *Courier) enqueueLocked(to mesh.Node, n *node, l *lane) bool {
 	if c.closed || l.busy || l.lost || max(l.last, len(l.waiting.ids)) > inlineMost || !l.waiting.cheap() {
 		return false
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -30,13 +31,13 @@ func withInlineLoop(t *testing.T, test func(t *testing.T, l *inlineLoop)) {
 	})
 }
 
-func (l *inlineLoop) Send(to presence.Node, b []byte) error {
+func (l *inlineLoop) Send(to mesh.Node, b []byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.loop.Send(to, b)
 }
 
-func (l *inlineLoop) Enqueue(to presence.Node, b []byte) bool {
+func (l *inlineLoop) Enqueue(to mesh.Node, b []byte) bool {
 	if !l.busy {
 		l.enqueued++
 		_ = l.Send(to, b)
@@ -44,7 +45,7 @@ func (l *inlineLoop) Enqueue(to presence.Node, b []byte) bool {
 	return !l.busy
 }
 
-func (l *inlineLoop) Flush(presence.Node) { l.flushed++ }
+func (l *inlineLoop) Flush(mesh.Node) { l.flushed++ }
 
 func (l *inlineLoop) sendNote(words ...string) actors.Delivery {
 	d := toApp(note{Words: words})[0]

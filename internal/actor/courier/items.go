@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -89,7 +90,7 @@ type handler func(e envelope, ids []uint64)
 
 // reader decodes the batches of one node, in order.
 type reader struct {
-	from    presence.Node
+	from    mesh.Node
 	take    handler
 	types   *appTypes                         // nil = only the types of the table are known
 	reject  func(why dropReason, name string) // told of each item that is left out; may be nil

@@ -21,6 +21,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -105,10 +107,10 @@ func last(t *testing.T, of reflect.Type) (greatest uint64) {
 	switch of {
 	case reflect.TypeFor[byte]():
 		return math.MaxUint8
-	case reflect.TypeFor[presence.Lately]():
-		return uint64(presence.LatelyAt(math.MaxInt64 - 1))
-	case reflect.TypeFor[presence.Bucket]():
-		farthest, _ := (&presence.Strangers{Wide: true}).Apart(geo.Point{}, geo.Point{Lat: 8e8})
+	case reflect.TypeFor[model.Lately]():
+		return uint64(model.LatelyAt(math.MaxInt64 - 1))
+	case reflect.TypeFor[model.Bucket]():
+		farthest, _ := (&model.Strangers{Wide: true}).Apart(geo.Point{}, geo.Point{Lat: 8e8})
 		return uint64(farthest)
 	}
 	pkg := packageOf(t, of)
@@ -181,7 +183,7 @@ func TestC1_every_field_crosses(t *testing.T) {
 	for _, m := range samples() {
 		require.Equal(t, m, through(t, m, 0), "pointers to zero values cross")
 		leaves("", reflect.ValueOf(m), func(name string, field reflect.Value) {
-			if field.Type() == reflect.TypeFor[presence.Node]() {
+			if field.Type() == reflect.TypeFor[mesh.Node]() {
 				return // see TestC9
 			}
 			before := reflect.New(field.Type()).Elem()
@@ -233,7 +235,7 @@ func drawTold(t *rapid.T) *actors.Told {
 		return p
 	}
 	m := &actors.Told{
-		From: presence.UserID(rapid.Uint64Range(0, uint64(presence.MaxUserID)).Draw(t, "from")), Version: presence.Version(rapid.Uint64().Draw(t, "version")),
+		From: presence.UserID(rapid.Uint64Range(0, uint64(presence.MaxUserID)).Draw(t, "from")), Version: model.Version(rapid.Uint64().Draw(t, "version")),
 		Kind: actors.ToldKind(rapid.IntRange(0, 3).Draw(t, "kind")), Follows: rapid.Bool().Draw(t, "follows"), Answer: rapid.Bool().Draw(t, "answer"),
 		Radius: rapid.Float32Range(0, 1e6).Draw(t, "radius"), Heard: presence.Millis(rapid.Int64Range(0, int64(now/1000)).Draw(t, "heard")),
 	}
@@ -271,7 +273,7 @@ func TestC1_round_trip(t *testing.T) {
 }
 
 func TestC3_versions_that_differ(t *testing.T) {
-	one := appendFor(nil, now, []presence.UserID{1}, &actors.Noticed{Notice: presence.Notice{Kind: presence.Accepted, User: "ann"}})
+	one := appendFor(nil, now, []presence.UserID{1}, &actors.Noticed{Notice: model.Notice{Kind: model.Accepted, User: "ann"}})
 	sized := func(item []byte) []byte {
 		binary.LittleEndian.PutUint32(item, uint32(len(item)-lengthSize))
 		return item
@@ -283,7 +285,7 @@ func TestC3_versions_that_differ(t *testing.T) {
 	newer := slices.Clone(one)
 	newer[lengthSize] = 200
 	cut := sized(slices.Clone(one[:len(one)-2]))
-	value := appendFor(nil, now, []presence.UserID{1}, &actors.Noticed{Notice: presence.Notice{Kind: 99}})
+	value := appendFor(nil, now, []presence.UserID{1}, &actors.Noticed{Notice: model.Notice{Kind: 99}})
 	longerTold := sized(append(appendFor(nil, now, []presence.UserID{1}, says(7, 1)), "a field of tomorrow"...))
 	require.Equal(t, Found{Items: 1}, readItems(longerTold, now, func([]presence.UserID, actors.Message) {}))
 	got := 0
@@ -298,8 +300,8 @@ func TestC3_versions_that_differ(t *testing.T) {
 func FuzzItems(f *testing.F) {
 	at, _ := geo.FromDegrees(52.5, 13.4)
 	f.Add(appendFor(nil, now, []presence.UserID{1, 2}, &actors.Told{From: 7, Heard: 5, At: at, Position: &presence.Position{User: "ann", At: at, Born: now}}))
-	f.Add(appendFor(nil, now, []presence.UserID{3}, &actors.FriendChanged{Friends: true, Friendship: presence.Friendship{Friend: 4, Public: "bob"}}))
-	f.Add(appendFor(nil, now, []presence.UserID{3}, &actors.ShareChanged{Friend: 4, Share: presence.Share{Mode: presence.Area, Until: 9}}))
+	f.Add(appendFor(nil, now, []presence.UserID{3}, &actors.FriendChanged{Friends: true, Friendship: model.Friendship{Friend: 4, Public: "bob"}}))
+	f.Add(appendFor(nil, now, []presence.UserID{3}, &actors.ShareChanged{Friend: 4, Share: model.Share{Mode: presence.Area, Until: 9}}))
 	f.Add([]byte{0, 0})
 	for _, m := range samples() {
 		f.Add(appendFor(nil, now, []presence.UserID{3}, m))
@@ -332,9 +334,9 @@ func FuzzItems(f *testing.F) {
 }
 
 func TestC1_long_lists(t *testing.T) {
-	row := presence.Row{User: presence.PublicID(strings.Repeat("x", presence.MaxPublicID)), List: presence.Friends}
+	row := model.Row{User: presence.PublicID(strings.Repeat("x", presence.MaxPublicID)), List: model.Friends}
 	notice := func(rows int) *actors.Noticed {
-		return &actors.Noticed{Notice: presence.Notice{Kind: presence.Changed, Me: &presence.Me{Rows: slices.Repeat([]presence.Row{row}, rows)}}}
+		return &actors.Noticed{Notice: model.Notice{Kind: model.Changed, Me: &model.Me{Rows: slices.Repeat([]model.Row{row}, rows)}}}
 	}
 	require.Equal(t, notice(1000), through(t, notice(1000), 0))
 }
@@ -348,13 +350,13 @@ func TestC3_invalid_messages(t *testing.T) {
 	placed := func(p *presence.Position) actors.Message { return &actors.Placed{Shown: actors.Shown{Exact: p}} }
 	for name, m := range map[string]actors.Message{
 		"beyond the pole":  &actors.Appear{At: geo.Point{Lat: 91e7}},
-		"nested point":     &actors.RoomChanged{Room: &presence.Room{Spots: []presence.Spot{{At: geo.Point{Lng: 181e7}}}}},
+		"nested point":     &actors.RoomChanged{Room: &model.Room{Spots: []model.Spot{{At: geo.Point{Lng: 181e7}}}}},
 		"infinite speed":   placed(&presence.Position{Speed: float32(math.Inf(1))}),
 		"negative lasts":   placed(&presence.Position{Lasts: -1}),
 		"quote in an id":   placed(&presence.Position{User: `a"b`}),
 		"nil in a list":    &actors.CrowdShown{Crowds: []*actors.Crowd{nil}},
 		"no room":          &actors.RoomChanged{},
-		"state is missing": &actors.News{News: &presence.RoomNews{Event: presence.RoomState}},
+		"state is missing": &actors.News{News: &model.RoomNews{Event: model.RoomState}},
 	} {
 		require.True(t, refused(m), name)
 	}

@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -38,12 +40,12 @@ func newLoop(t *testing.T, cfg Config) *loop {
 	return l
 }
 
-func (l *loop) Send(_ presence.Node, b []byte) error {
+func (l *loop) Send(_ mesh.Node, b []byte) error {
 	l.batches = append(l.batches, slices.Clone(b))
 	return nil
 }
 
-func (l *loop) Lost(with presence.Node) {
+func (l *loop) Lost(with mesh.Node) {
 	l.losses++
 	l.courier.Resync(with)
 }
@@ -92,8 +94,8 @@ func TestC9_the_receiver_stamps_the_node(t *testing.T) {
 		for _, m := range samples() {
 			got := l.unpack(l.pack(deliveries(0, m, 1)...))[0].Message
 			leaves("", reflect.ValueOf(got), func(name string, field reflect.Value) {
-				if node, ok := field.Interface().(presence.Node); ok {
-					require.Equal(t, presence.Node(1), node, name)
+				if node, ok := field.Interface().(mesh.Node); ok {
+					require.Equal(t, mesh.Node(1), node, name)
 					stamped++
 				}
 			})
@@ -144,7 +146,7 @@ func TestC8_a_lost_list_reaches_nobody_else(t *testing.T) {
 }
 
 func signalOf(size int, fill byte) actors.Delivery {
-	news := &presence.RoomNews{Event: presence.RoomSignal, Data: bytes.Repeat([]byte{fill}, size)}
+	news := &model.RoomNews{Event: model.RoomSignal, Data: bytes.Repeat([]byte{fill}, size)}
 	return actors.Delivery{To: actors.User(1), Message: &actors.News{News: news}}
 }
 

@@ -2,6 +2,8 @@ package courier
 
 import (
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -23,7 +25,7 @@ func appendMessage(b []byte, now presence.Micros, m actors.Message) (_ []byte, o
 }
 
 // readMessage decodes a message of a known type, and stamps it with the sender's node.
-func readMessage(b []byte, number byte, from presence.Node, now presence.Micros) (_ actors.Message, ok bool) {
+func readMessage(b []byte, number byte, from mesh.Node, now presence.Micros) (_ actors.Message, ok bool) {
 	f := fields{b: b, reading: true, now: now}
 	switch number {
 	case toldType:
@@ -72,7 +74,7 @@ func told(f *fields, m *actors.Told) {
 	choice(f, &p.Precision, presence.None)
 	micros(f, &p.Born)
 	word(f, &p.Lasts)
-	f.bad = f.bad || p.Lasts < 0 || p.Lasts > presence.LongestLasts
+	f.bad = f.bad || p.Lasts < 0 || p.Lasts > model.LongestLasts
 	f.always()
 	flag(f, &m.Resumed)
 	choice(f, &m.Grace, actors.GraceOver)
@@ -82,7 +84,7 @@ func told(f *fields, m *actors.Told) {
 }
 
 // share has its end by the clock on the wall, which a person has set.
-func share(f *fields, s *presence.Share) {
+func share(f *fields, s *model.Share) {
 	choice(f, &s.Mode, presence.None)
 	word(f, &s.Until)
 	choice(f, &s.Then, presence.None)

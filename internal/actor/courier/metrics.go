@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // dropReason says why something did not cross.
@@ -40,7 +40,7 @@ type Traffic struct {
 }
 
 // Traffic returns the counts for one node.
-func (c *Courier) Traffic(with presence.Node) Traffic {
+func (c *Courier) Traffic(with mesh.Node) Traffic {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := c.nodes[with]
@@ -54,7 +54,7 @@ func (c *Courier) Traffic(with presence.Node) Traffic {
 func (c *Courier) total(count func(Traffic) int64) func() float64 {
 	return func() (sum float64) {
 		for node := range len(c.nodes) {
-			sum += float64(count(c.Traffic(presence.Node(node))))
+			sum += float64(count(c.Traffic(mesh.Node(node))))
 		}
 		return sum
 	}

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/clustertest"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,7 +22,7 @@ type end struct {
 	resyncs int
 }
 
-func (e *end) Resync(with presence.Node) {
+func (e *end) Resync(with mesh.Node) {
 	e.resyncs++
 	e.Courier.Resync(with)
 }
@@ -30,7 +32,7 @@ func TestC6_losses_on_the_way(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := clustertest.New()
 		var a, b end
-		for node, e := range map[presence.Node]*end{1: &a, 2: &b} {
+		for node, e := range map[mesh.Node]*end{1: &a, 2: &b} {
 			var err error
 			e.Courier, err = Open(Default(), func(d actors.Delivery) { e.got = append(e.got, heard{presence.UserID(d.To.ID), d.Message}) }, nil)
 			require.NoError(t, err)
@@ -55,7 +57,7 @@ func TestC6_losses_on_the_way(t *testing.T) {
 		require.Equal(t, []int{2, 2}, []int{a.resyncs, b.resyncs})
 		send(3)
 		net.Deliver(way)
-		require.Equal(t, presence.Version(3), b.got[1].msg.(*actors.Told).Version)
+		require.Equal(t, model.Version(3), b.got[1].msg.(*actors.Told).Version)
 		require.Equal(t, []int{2, 2}, []int{a.resyncs, b.resyncs})
 		net.Kill(2)
 		send(4)

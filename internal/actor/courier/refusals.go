@@ -5,7 +5,7 @@ import (
 	"reflect"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // appBytes bounds the encoded messages that wait in one node's application lane.
@@ -20,7 +20,7 @@ func (c *Courier) Offer(d actors.Delivery) (failure uint8) {
 
 // encodings remembers the last message for a few nodes, so that one for many actors is encoded once (C5).
 type encodings [8]struct {
-	to      presence.Node
+	to      mesh.Node
 	message actors.Message
 	packed  *packed
 }

@@ -4,6 +4,7 @@ import (
 	"reflect"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -72,15 +73,15 @@ const (
 var enumerations = lastValues(
 	presence.None,
 	presence.Offline,
-	presence.Unfriended,
-	presence.Offered,
-	presence.SignInAlert,
-	presence.Blocked,
-	presence.Bucket(5),
-	presence.Lately(2),
-	presence.StrangersUnavailable,
+	model.Unfriended,
+	model.Offered,
+	model.SignInAlert,
+	model.Blocked,
+	model.Bucket(5),
+	model.Lately(2),
+	model.StrangersUnavailable,
 	presence.OwnerRole,
-	presence.AbsentChanged,
+	model.AbsentChanged,
 	presence.WhyEnded,
 	actors.NotNow,
 	actors.NoConnection,

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -71,7 +72,7 @@ type life struct {
 }
 
 // NewDriver returns the Driver for a tenure of a room. kept are the messages of earlier tenures.
-func NewDriver(room *presence.Room, tenure uint64, kind actors.Kind, kept []*presence.RoomMessage) *Driver {
+func NewDriver(room *model.Room, tenure uint64, kind actors.Kind, kept []*presence.RoomMessage) *Driver {
 	d := &Driver{
 		room: room.ID, actor: actors.Address{Kind: kind, ID: uint64(room.Key)}, load: Load{room.Key, tenure}, until: room.Until,
 		events: events{keep: room.Keep, peers: map[presence.PublicID]*peer{}, erased: map[presence.PublicID]bool{}},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life/calls"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -34,7 +35,7 @@ type request struct {
 }
 
 func newBench(saved Saved) *bench {
-	b := &bench{now: time.UnixMilli(1_000_000), driver: NewDriver(&presence.Room{Key: 1}, 3, actors.FirstAppKind, nil)}
+	b := &bench{now: time.UnixMilli(1_000_000), driver: NewDriver(&model.Room{Key: 1}, 3, actors.FirstAppKind, nil)}
 	b.until = b.now.Add(time.Hour)
 	b.room(nil)
 	b.store(Loaded{Saved: saved}, nil)

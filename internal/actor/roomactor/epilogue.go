@@ -4,13 +4,14 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Ended is a room that has ended while its deadline was pending. No node serves it any more, so
 // its actor runs once more without it.
 type Ended struct {
-	Room     presence.Room
+	Room     model.Room
 	Tenure   uint64
 	Loaded   Loaded
 	Erased   []presence.PublicID

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,7 +21,7 @@ const (
 // Fault is a failure of a room's actor (D8). A Driver reports one by a Call without a Result.
 type Fault struct {
 	Room        presence.RoomID
-	Key         presence.RoomKey
+	Key         model.RoomKey
 	Kind        string
 	At          presence.Millis
 	Cause, Text string
@@ -55,7 +56,7 @@ type Vitals struct {
 	fault atomic.Pointer[Fault]
 }
 
-func newVitals(room *presence.Room) *Vitals {
+func newVitals(room *model.Room) *Vitals {
 	return &Vitals{room: Fault{Room: room.ID, Key: room.Key, Kind: room.Kind}}
 }
 

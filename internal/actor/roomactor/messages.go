@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	lifecycle "github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -35,7 +36,7 @@ func (f Failure) Unseen() bool { return f.Text == "" }
 type (
 	// Load is answered by a Loaded. Saves of earlier tenures fail from then on.
 	Load struct {
-		Room   presence.RoomKey
+		Room   model.RoomKey
 		Tenure uint64
 	}
 	// Save stores Saved, unless a Save with a greater Seq has overtaken it.
@@ -54,7 +55,7 @@ type (
 	}
 	// Forget deletes the record of an erasure.
 	Forget struct {
-		Room presence.RoomKey
+		Room model.RoomKey
 		User presence.PublicID
 	}
 )

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -68,7 +69,7 @@ func newOp(request any) (*op, error) {
 }
 
 func validUser(id presence.PublicID) bool {
-	_, err := presence.ParseGuestID(string(id))
+	_, err := model.ParseGuestID(string(id))
 	return err == nil
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life/calls"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/sys/stack"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -92,7 +93,7 @@ func (w *wrapper) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		w.lastStep(now, last, out)
 		return
 	}
-	room := actors.Room(presence.RoomKey(out.Self.ID))
+	room := actors.Room(model.RoomKey(out.Self.ID))
 	d, fromRoom := m.(*delivery)
 	if fromRoom && w.permit == nil {
 		w.permit, w.vitals = d.permit, d.permit.vitals

@@ -1,4 +1,4 @@
-// Package appregion adds to a presence.Region which of the user's places a tracking app has entered
+// Package appregion adds to a model.Region which of the user's places a tracking app has entered
 // or left. The result passes from the gateway to the user's actor on the same node, and is not stored.
 //
 // A place is identified by its rank in the order of the user's place ids. The rank can be wrong while

@@ -5,12 +5,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // UnnamedPoolError refuses an opt-in that names no pool, and would list a member of pools in public.
 type UnnamedPoolError struct {
-	Pools presence.Pools // the user's; one may occur twice
+	Pools model.Pools // the user's; one may occur twice
 }
 
 // Error omits the pools, because it may be logged.

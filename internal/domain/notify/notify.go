@@ -3,16 +3,17 @@ package notify
 import (
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // RequestAlert says that the alert's user has sent a friend request. Only queues of notifications
 // store it, so it is numbered apart from the kinds of package presence.
-const RequestAlert presence.AlertKind = 128
+const RequestAlert model.AlertKind = 128
 
 // GreetingAlert is a greeting or a reply, or with On an acceptance. The alert's Place is the id of the
 // greeting, and its Name the other person's alias. Until the acceptance, its User is that id too.
-const GreetingAlert presence.AlertKind = 129
+const GreetingAlert model.AlertKind = 129
 
 // NotificationPayload is the JSON of a notification. Its name is that of its OpenAPI schema.
 type NotificationPayload struct {
@@ -21,7 +22,7 @@ type NotificationPayload struct {
 	UserName string            `json:"user_name,omitempty" example:"Bob" doc:"That user's name at the time of sending. In greeting, the alias until it is accepted"`
 	TS       presence.Millis   `json:"ts" doc:"When it happened, in Unix milliseconds"`
 	On       *bool             `json:"on,omitempty" doc:"Whether the SOS has begun or ended; only in sos"`
-	Place    presence.PlaceID  `json:"place,omitempty" doc:"The id of the place; only in place"`
+	Place    model.PlaceID     `json:"place,omitempty" doc:"The id of the place; only in place"`
 	Name     *string           `json:"name,omitempty" doc:"The name of the place in place, of the new browser in sign_in, and the alias in greeting"`
 	Event    string            `json:"event,omitempty" enum:"arrived,left,message,accepted" doc:"arrived or left in place; message or accepted in greeting"`
 	Greeting string            `json:"greeting,omitempty" doc:"The id of the greeting; only in greeting"`
@@ -41,7 +42,7 @@ type NotificationData struct {
 }
 
 // Payload describes an alert. userName is the name of the alert's user.
-func Payload(a *presence.Alert, userName string) NotificationPayload {
+func Payload(a *model.Alert, userName string) NotificationPayload {
 	p := NotificationPayload{Type: a.Kind.String(), User: a.User, UserName: userName, TS: a.TS}
 	switch a.Kind {
 	case RequestAlert:
@@ -54,11 +55,11 @@ func Payload(a *presence.Alert, userName string) NotificationPayload {
 		if stillStrangers := string(a.User) == p.Greeting; stillStrangers || userName == "" {
 			p.UserName = a.Name
 		}
-	case presence.SOSAlert:
+	case model.SOSAlert:
 		p.On = &a.On
-	case presence.SignInAlert:
+	case model.SignInAlert:
 		p.Name = &a.Name
-	case presence.PlaceAlert:
+	case model.PlaceAlert:
 		p.Place, p.Name, p.Event = a.Place, &a.Name, "left"
 		if a.On {
 			p.Event = "arrived"

@@ -5,7 +5,7 @@
 // When asOf moves the floor, the holder must convert its values.
 package revision
 
-import "github.com/kith-nearby/kith/presence"
+import "github.com/kith-nearby/kith/internal/model"
 
 // Floor returns the oldest revision that can be kept beside asOf. It is between 2³⁰ and 1.5 × 2³⁰
 // revisions old, so all kept values can be compared as serial numbers (RFC 1982).
@@ -35,9 +35,9 @@ func Latest(low uint32, asOf uint64) uint64 {
 // Shares returns the kept form of the revision at which a user was last seen on one side of a place.
 // A revision before the floor has the same witnesses as the floor, unless a share was widened in
 // between. Then it has none. widened is the latest such change up to the floor, or any later one.
-func Shares(rev, widened, asOf uint64) presence.ShareRev {
+func Shares(rev, widened, asOf uint64) model.ShareRev {
 	if rev >= widened {
 		rev = max(rev, Floor(asOf))
 	}
-	return presence.ShareRev(Low(rev, asOf))
+	return model.ShareRev(Low(rev, asOf))
 }

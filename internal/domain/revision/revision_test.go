@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 func TestKeptRevisionsAreExactOrOlderThanAllOthers(t *testing.T) {
@@ -22,7 +22,7 @@ func TestKeptRevisionsAreExactOrOlderThanAllOthers(t *testing.T) {
 		} else {
 			require.Zero(t, Full(low, asOf))
 		}
-		require.Equal(t, rev < asOf, presence.ShareRev(low).Before(presence.ShareRev(asOf)))
-		require.Equal(t, rev < floor, presence.ShareRev(low).Before(presence.ShareRev(floor)))
+		require.Equal(t, rev < asOf, model.ShareRev(low).Before(model.ShareRev(asOf)))
+		require.Equal(t, rev < floor, model.ShareRev(low).Before(model.ShareRev(floor)))
 	})
 }

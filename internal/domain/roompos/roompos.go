@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -24,11 +25,11 @@ func (p Pair) NewerThan(other Pair) bool {
 }
 
 // mostForTracker is how many people of one room a tracking app is sent.
-const mostForTracker = presence.DefaultCapacity
+const mostForTracker = model.DefaultCapacity
 
 // ForTracker returns the others in a state who have a position. Of too many, it returns those
 // nearest to from, or those with the newest positions if from is nil.
-func ForTracker(state *presence.RoomView, viewer presence.PublicID, from *presence.Position) []presence.RoomPeer {
+func ForTracker(state *model.RoomView, viewer presence.PublicID, from *presence.Position) []presence.RoomPeer {
 	all := slices.DeleteFunc(slices.Concat(state.Peers, state.Absent), func(p presence.RoomPeer) bool {
 		return p.Position == nil || p.User == viewer
 	})

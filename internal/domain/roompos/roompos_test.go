@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -28,7 +29,7 @@ func TestNewerThan(t *testing.T) {
 }
 
 func TestForTracker(t *testing.T) {
-	state := &presence.RoomView{Peers: []presence.RoomPeer{{User: "hidden"}}}
+	state := &model.RoomView{Peers: []presence.RoomPeer{{User: "hidden"}}}
 	for i := range 300 {
 		at := &presence.Position{At: geo.Point{Lat: int32(1000 * i)}, TS: presence.Millis(i)}
 		state.Absent = append(state.Absent, presence.RoomPeer{User: presence.PublicID(fmt.Sprint(i)), Position: at})

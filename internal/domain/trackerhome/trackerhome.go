@@ -4,6 +4,7 @@ package trackerhome
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -19,7 +20,7 @@ func Slot(user presence.UserID) int { return int(user % Slots * 633 % Slots) }
 type Move struct {
 	User    presence.UserID
 	Home    store.Home
-	Session presence.Session
+	Session model.Session
 }
 
 // Range selects the trackers of one home in consecutive slots.

@@ -1,24 +1,27 @@
 package visibility
 
-import "github.com/kith-nearby/kith/presence"
+import (
+	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/presence"
+)
 
 // Shares is how one user shares with another.
 type Shares struct {
-	All presence.Share // with everyone
-	One presence.Share // with the other user
+	All model.Share // with everyone
+	One model.Share // with the other user
 }
 
 func (s Shares) at(t presence.Millis) presence.Mode {
-	return presence.Tighter(s.All.At(t), s.One.At(t))
+	return model.Tighter(s.All.At(t), s.One.At(t))
 }
 
 // Pair describes a user and a viewer. A zero field restricts nothing, so a caller omits
 // the rules that do not apply to it, or that its query has already applied.
 type Pair struct {
 	User, Viewer Shares
-	// Limits are further restrictions of the user toward the viewer, in the form of presence.Curb.
+	// Limits are further restrictions of the user toward the viewer, in the form of model.Curb.
 	// A past restriction (a lift) is a share that became exact at the time of its end.
-	Limits []presence.Share
+	Limits []model.Share
 
 	Mutual     bool // Viewer counts only if this is set
 	Suspended  bool // either of the two
@@ -62,7 +65,7 @@ func (p Pair) Why(taken, now presence.Millis) Reason {
 }
 
 func (p *Pair) decide(taken, now presence.Millis) (presence.Mode, Reason) {
-	mode := presence.Tighter(p.User.at(taken), p.User.at(now))
+	mode := model.Tighter(p.User.at(taken), p.User.at(now))
 	for _, limit := range p.Limits {
 		mode = Tightest(mode, limit.At(taken), limit.At(now))
 	}
@@ -84,7 +87,7 @@ func (p *Pair) decide(taken, now presence.Millis) (presence.Mode, Reason) {
 // Tightest combines decisions that must all hold, such as those for several viewers.
 func Tightest(modes ...presence.Mode) (tightest presence.Mode) {
 	for _, mode := range modes {
-		tightest = presence.Tighter(tightest, mode)
+		tightest = model.Tighter(tightest, mode)
 	}
 	return tightest
 }

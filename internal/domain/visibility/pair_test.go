@@ -5,13 +5,14 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 const exact, area, none = presence.Exact, presence.Area, presence.None
 
 func sharing(all, one presence.Mode) Shares {
-	return Shares{presence.Share{Mode: all}, presence.Share{Mode: one}}
+	return Shares{model.Share{Mode: all}, model.Share{Mode: one}}
 }
 
 func TestY1_TheLeastRevealingShareApplies(t *testing.T) {
@@ -20,7 +21,7 @@ func TestY1_TheLeastRevealingShareApplies(t *testing.T) {
 	} {
 		for _, s := range []Shares{sharing(c.a, c.b), sharing(c.b, c.a)} {
 			assert.Equal(t, c.live, Pair{User: s}.Mode(1), s)
-			assert.Equal(t, c.live, Pair{Limits: []presence.Share{s.All, s.One}}.Mode(1), s)
+			assert.Equal(t, c.live, Pair{Limits: []model.Share{s.All, s.One}}.Mode(1), s)
 			assert.Equal(t, c.duringGrace, Pair{User: s}.DuringGrace(1), s)
 		}
 	}
@@ -49,15 +50,15 @@ func TestY2_EachReasonOverridesTheLaterOnes(t *testing.T) {
 func TestY3_OnlyAViewerWhoHidesNowLosesTheView(t *testing.T) {
 	assert.Equal(t, exact, Pair{Viewer: sharing(none, none)}.Mode(1))
 	assert.Equal(t, exact, Pair{Viewer: sharing(area, area), Mutual: true}.Mode(1))
-	timed := Pair{Viewer: Shares{All: presence.Share{Mode: none, Until: 10}}, Mutual: true}
+	timed := Pair{Viewer: Shares{All: model.Share{Mode: none, Until: 10}}, Mutual: true}
 	assert.Equal(t, none, timed.ModeOf(5, 9))
 	assert.Equal(t, exact, timed.ModeOf(5, 10))
 }
 
 func TestY4_ARestrictionOutlastsItsEnd(t *testing.T) {
 	p := Pair{
-		User:   Shares{All: presence.Share{Mode: area, Until: 20}, One: presence.Share{Until: 40, Then: none}},
-		Limits: []presence.Share{{Mode: none, Until: 10}},
+		User:   Shares{All: model.Share{Mode: area, Until: 20}, One: model.Share{Until: 40, Then: none}},
+		Limits: []model.Share{{Mode: none, Until: 10}},
 	}
 	for taken, want := range map[presence.Millis]presence.Mode{Earliest: none, 9: none, 10: area, 19: area, 20: exact} {
 		assert.Equal(t, want, p.ModeOf(taken, 39), taken)

@@ -21,8 +21,8 @@ import (
 	"github.com/kith-nearby/kith/internal/feed/discovery"
 	"github.com/kith-nearby/kith/internal/feed/latest"
 	"github.com/kith-nearby/kith/internal/feed/ring"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/rendezvous"
-	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 )
 
@@ -109,7 +109,7 @@ func (p *Publisher) Close(ctx context.Context) {
 }
 
 // Publish queues a position.
-func (p *Publisher) Publish(position *presence.FeedPosition) {
+func (p *Publisher) Publish(position *model.FeedPosition) {
 	m := message{position, time.Since(p.started)}
 	p.mu.RLock()
 	defer p.mu.RUnlock()
@@ -132,7 +132,7 @@ func (p *Publisher) enqueue(m message) {
 }
 
 // Withdraw discards the position that is queued for a user's channel.
-func (p *Publisher) Withdraw(w *presence.FeedWithdrawal) {
+func (p *Publisher) Withdraw(w *model.FeedWithdrawal) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	for _, s := range p.current.servers {

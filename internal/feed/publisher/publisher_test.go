@@ -14,6 +14,7 @@ import (
 	"github.com/kith-nearby/kith/internal/feed/feedtest"
 	"github.com/kith-nearby/kith/internal/feed/latest"
 	"github.com/kith-nearby/kith/internal/feed/ring"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
@@ -36,8 +37,8 @@ func open(t *testing.T, opt Options) *Publisher {
 	return p
 }
 
-func position(user, ts int) *presence.FeedPosition {
-	return &presence.FeedPosition{User: presence.UserID(user), Name: fmt.Sprint("u", user), TS: presence.Millis(ts)}
+func position(user, ts int) *model.FeedPosition {
+	return &model.FeedPosition{User: presence.UserID(user), Name: fmt.Sprint("u", user), TS: presence.Millis(ts)}
 }
 
 func (p *Publisher) tally() map[string]int {
@@ -65,7 +66,7 @@ func TestF2_F3_QueueOfAStalledServer(t *testing.T) {
 	p.Publish(position(3, 1))
 	p.Publish(position(4, 1))
 	p.Publish(position(3, 2))
-	p.Withdraw(&presence.FeedWithdrawal{User: 2})
+	p.Withdraw(&model.FeedWithdrawal{User: 2})
 	p.apply(working.ring, 0)
 
 	eventually(t, func() bool { return p.Published() > 0 && len(scan()) > 0 })

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/feed/latest"
 	"github.com/kith-nearby/kith/internal/feed/ring"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
@@ -39,7 +40,7 @@ const (
 )
 
 type message struct {
-	position *presence.FeedPosition
+	position *model.FeedPosition
 	queued   time.Duration // since the Publisher started
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -235,7 +236,7 @@ func clusterBody(info *ports.ClusterInfo) any {
 	}
 	if r := info.Reaper; r != nil {
 		body.Reaper = &reaperBody{r.Phase, r.Leading, r.FullView, append([]string{}, r.Closed...), "", r.LastGood}
-		if r.Purging != (presence.Instance{}) {
+		if r.Purging != (model.Instance{}) {
 			body.Reaper.Purging = r.Purging.String()
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // fakeCluster is a cluster that says what it is given and notes drains.
@@ -46,7 +46,7 @@ func adminBench(cfg AdminConfig) (*fakeCluster, http.Handler) {
 func TestAdminShowsTheCluster(t *testing.T) {
 	cluster, h := adminBench(AdminConfig{})
 	require.JSONEq(t, `{"members":[],"instances":[],"lease":null,"reaper":null,"rooms":0,"links":[]}`, edgetest.Ask(h, "GET", "/v1/cluster").Body.String())
-	n1, n2 := presence.Instance{Name: "n1", Epoch: 17}, presence.Instance{Name: "n2", Epoch: 3}
+	n1, n2 := model.Instance{Name: "n1", Epoch: 17}, model.Instance{Name: "n2", Epoch: 3}
 	cluster.info = ports.ClusterInfo{
 		Members: []ports.Member{{Instance: n1, Address: "10.0.0.1:8080", State: "live", Self: true, Users: 12, Rooms: 4, Cells: 9, Links: 1}},
 		Instances: []ports.InstanceInfo{{

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -189,7 +190,7 @@ func queueOf(now reading, q Queue) QueueStats {
 func closes(i interval) []Refused {
 	return counted(i, "close", "kith_closes_total", "code", func(r *Refused) {
 		code, _ := strconv.Atoi(r.Code)
-		if info, ok := wire.CloseInfo(presence.CloseCode(code)); ok {
+		if info, ok := wire.CloseInfo(model.CloseCode(code)); ok {
 			r.Name, r.Sentence, r.Anchor = info.Name, info.Sentence, info.Anchor
 			return
 		}

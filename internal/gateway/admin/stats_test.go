@@ -14,8 +14,8 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // watched runs f in a bubble with Stats over a hub's metrics.
@@ -119,8 +119,8 @@ func TestStatsRememberAQuarterOfAnHour(t *testing.T) {
 func TestStatsListRefusalsClosesAndQueues(t *testing.T) {
 	watched(t, func(t *testing.T, s *Stats, m *socket.Metrics, _ *prometheus.Registry, _ *edgetest.StubInspector) {
 		require.Empty(t, s.body(0).Refusals, "what was never counted is not listed")
-		m.Closed(presence.Slow)
-		m.Closed(presence.Slow)
+		m.Closed(model.Slow)
+		m.Closed(model.Slow)
 		m.Closed(socket.CloseAbnormal)
 		m.Closed(4999)
 		m.Errors[wire.BadJSON].Inc()
@@ -129,7 +129,7 @@ func TestStatsListRefusalsClosesAndQueues(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		b := s.body(0)
-		slow, _ := wire.CloseInfo(presence.Slow)
+		slow, _ := wire.CloseInfo(model.Slow)
 		require.Equal(t, []Refused{
 			{Kind: "close", Code: "1006", Name: "broken", Sentence: strayCloses["1006"][1], Total: 1, Rate: 1},
 			{Kind: "close", Code: "4101", Name: slow.Name, Sentence: slow.Sentence, Anchor: "close-4101", Total: 2, Rate: 2},

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -34,16 +35,16 @@ var errUnknown = errors.New("the request is in no known format; send lat and lon
 // Report is a decoded request.
 type Report struct {
 	Format  Format
-	Fixes   []presence.Fix // in rising Seq, which is the order of time
-	Refused []*wire.Error  // one for each point that can never be stored
-	// Rests is the time of the newest heartbeat, if no fix is newer; see presence.Batch.
+	Fixes   []model.Fix   // in rising Seq, which is the order of time
+	Refused []*wire.Error // one for each point that can never be stored
+	// Rests is the time of the newest heartbeat, if no fix is newer; see model.Batch.
 	Rests presence.Millis
 	// RestAssumed means that Rests is only the arrival of an alarm, which may have been queued.
 	RestAssumed bool
 	SOS         bool // a point has an SOS alarm, whether or not its position was accepted
 	// AlarmAt is the time of the newest such point, by which a retry is recognized. 0 = the alarm is new.
 	AlarmAt presence.Millis
-	Power   presence.Power // of the newest point
+	Power   model.Power // of the newest point
 
 	powerAt presence.Millis
 }
@@ -68,10 +69,10 @@ func Decode(query string, body []byte, now presence.Millis) (Report, error) {
 	for i := range points {
 		r.add(&points[i], now)
 	}
-	if slices.ContainsFunc(r.Fixes, func(f presence.Fix) bool { return min(f.TS, now) > r.Rests }) {
+	if slices.ContainsFunc(r.Fixes, func(f model.Fix) bool { return min(f.TS, now) > r.Rests }) {
 		r.Rests = 0
 	}
-	slices.SortStableFunc(r.Fixes, func(a, b presence.Fix) int { return cmp.Compare(a.Seq, b.Seq) })
+	slices.SortStableFunc(r.Fixes, func(a, b model.Fix) int { return cmp.Compare(a.Seq, b.Seq) })
 	r.confirmAlarm(points, now)
 	return r, nil
 }

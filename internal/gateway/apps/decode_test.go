@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -184,7 +185,7 @@ func FuzzDecode(f *testing.F) {
 		for _, fix := range r.Fixes {
 			lat, lng := fix.At.Degrees()
 			require.True(t, -90 <= lat && lat <= 90 && -180 <= lng && lng <= 180)
-			require.True(t, wire.MinTime <= fix.TS && fix.TS <= now+presence.Ahead)
+			require.True(t, wire.MinTime <= fix.TS && fix.TS <= now+model.Ahead)
 			require.True(t, previous <= fix.Seq && fix.Seq <= wire.MaxSeq)
 			require.False(t, fix.Speed < 0 || fix.Speed > wire.MaxSpeed || fix.Battery < 0 || fix.Battery > 1)
 			previous = fix.Seq

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -39,9 +40,9 @@ type point struct {
 }
 
 // fix converts and checks p. An unreadable measurement is left out.
-func (p *point) fix(now presence.Millis) (presence.Fix, *wire.Error) {
+func (p *point) fix(now presence.Millis) (model.Fix, *wire.Error) {
 	if p.event {
-		return presence.Fix{}, wire.NewError(wire.BadField, "action", "Overland's visits, trip summaries and app events are not stored.")
+		return model.Fix{}, wire.NewError(wire.BadField, "action", "Overland's visits, trip summaries and app events are not stored.")
 	}
 	raw := wire.RawFix{Mock: p.mock, Has: wire.FixMock}
 	read := func(field wire.FixField, text string) float64 {
@@ -57,7 +58,7 @@ func (p *point) fix(now presence.Millis) (presence.Fix, *wire.Error) {
 	if p.time != "" || !p.timeOptional {
 		ms, refused := p.millis(now)
 		if refused != nil {
-			return presence.Fix{}, refused
+			return model.Fix{}, refused
 		}
 		raw.TS, raw.Has = ms, raw.Has|wire.FixTS
 	}
@@ -69,12 +70,12 @@ func (p *point) fix(now presence.Millis) (presence.Fix, *wire.Error) {
 	return fix, refused
 }
 
-func (p *point) power() presence.Power {
+func (p *point) power() model.Power {
 	level, ok := parseNumber(p.battery)
 	if level *= p.batteryUnit; !ok || !(level >= 0 && level <= 1) {
-		return presence.Power{Charging: p.charging}
+		return model.Power{Charging: p.charging}
 	}
-	return presence.Power{Level: float32(level), Known: true, Charging: p.charging}
+	return model.Power{Level: float32(level), Known: true, Charging: p.charging}
 }
 
 // millis returns the time that p states, in Unix milliseconds.
@@ -97,7 +98,7 @@ func (p *point) saidAt(now presence.Millis) (presence.Millis, bool) {
 
 // sequence derives a seq, which the apps lack, from time and place. A resent point is then
 // a duplicate, while two places with one timestamp are not, except once in 1,000.
-func sequence(f *presence.Fix) uint64 {
+func sequence(f *model.Fix) uint64 {
 	place := binary.LittleEndian.AppendUint64(nil, uint64(uint32(f.At.Lat))<<32|uint64(uint32(f.At.Lng)))
 	return uint64(f.Stamp())*1000 + uint64(crc32.ChecksumIEEE(place)%1000)
 }

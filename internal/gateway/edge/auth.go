@@ -16,6 +16,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -41,10 +42,10 @@ var (
 // Claims is what a valid user token says.
 type Claims struct {
 	User    presence.PublicID
-	Expires time.Time      // the token's exp, without leeway
-	Issued  time.Time      // its iat; zero = it has none
-	Pools   presence.Pools // its kith_pools
-	Hash    [32]byte       // see HashOf
+	Expires time.Time   // the token's exp, without leeway
+	Issued  time.Time   // its iat; zero = it has none
+	Pools   model.Pools // its kith_pools
+	Hash    [32]byte    // see HashOf
 }
 
 // HashOf identifies a key or a token.
@@ -171,12 +172,12 @@ type userClaims struct {
 }
 
 // pools accepts a string or an array of strings, like aud. Any other value admits to no pool.
-func (c *userClaims) pools() presence.Pools {
+func (c *userClaims) pools() model.Pools {
 	var names jwt.ClaimStrings
 	if c.Pools == nil || json.Unmarshal(c.Pools, &names) != nil {
 		return ""
 	}
-	return presence.NewPools(names)
+	return model.NewPools(names)
 }
 
 // subject returns "" if sub is neither a string nor a non-negative integer.
@@ -253,7 +254,7 @@ func (a *Auth) Issue(user presence.PublicID, ttl time.Duration, now time.Time) (
 
 // IssueWithPools is Auth.Issue with the claim kith_pools. It is no method, because those of Auth are public.
 func IssueWithPools(a *Auth, user presence.PublicID, ttl time.Duration, now time.Time, pools []string) (string, error) {
-	if slices.ContainsFunc(pools, func(pool string) bool { return !presence.ValidPool(pool) }) {
+	if slices.ContainsFunc(pools, func(pool string) bool { return !model.ValidPool(pool) }) {
 		return "", errors.New("issue a token: a pool's name must be a single line of 1 to 64 characters")
 	}
 	if _, err := a.parseUser(string(user)); err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/privilege"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const upgrading = "This feature is unavailable until all nodes of the cluster are upgraded; try again later."
@@ -38,7 +38,7 @@ var portErrors = []struct {
 	{ports.ErrNoOwner, wire.BadField, "owner", "owner must be the id of a user."},
 	{ports.ErrNoRooms, wire.Unavailable, "", "Rooms are disabled on this server."},
 	{ports.ErrNoStrangers, wire.Unavailable, "", "Meeting strangers is disabled on this server."},
-	{presence.ErrPool, wire.Forbidden, "pool", "The token's claim kith_pools does not list this pool; get a token or an invite that does, or leave the pool with an empty pool."},
+	{model.ErrPool, wire.Forbidden, "pool", "The token's claim kith_pools does not list this pool; get a token or an invite that does, or leave the pool with an empty pool."},
 	{ports.ErrUpgrading, wire.Unavailable, "", upgrading},
 	{ports.ErrNoSuchStranger, wire.NotFound, "", "No such stranger; an id is valid for 48 hours, and only for the user who was shown it."},
 	{greeting.ErrUnknown, wire.NotFound, "", "No such greeting; GET /v1/me/greetings lists yours."},

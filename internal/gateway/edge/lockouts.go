@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/credential"
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -25,7 +26,7 @@ var (
 
 // Allowed returns why a user with this access may not use a valid credential, or nil. The
 // error is a ports.ErrSuspended or an ErrUnauthorized.
-func (c Claims) Allowed(a presence.Access) error {
+func (c Claims) Allowed(a model.Access) error {
 	switch {
 	case a.Suspended:
 		return ports.ErrSuspended
@@ -42,7 +43,7 @@ func (c Claims) Allowed(a presence.Access) error {
 }
 
 // spares reports whether the last lockout was the user's own, made with this key or token.
-func spares(a presence.Access, hash [32]byte) bool {
+func spares(a model.Access, hash [32]byte) bool {
 	return !a.Suspended && a.Spared != "" && a.Spared == hex.EncodeToString(hash[:])
 }
 
@@ -76,7 +77,7 @@ const lockoutMemory = time.Minute
 type Lockouts struct {
 	mu         sync.Mutex
 	passes     map[presence.UserID][]*Pass
-	young, old map[presence.UserID]presence.Access
+	young, old map[presence.UserID]model.Access
 	rotated    time.Time // when young was begun
 }
 
@@ -87,11 +88,11 @@ type Pass struct {
 
 	mu     sync.Mutex
 	hash   [32]byte // of its current key or token
-	access presence.Access
+	access model.Access
 }
 
 // Access returns what the pass was admitted with, or the last lockout that has spared it.
-func (p *Pass) Access() presence.Access {
+func (p *Pass) Access() model.Access {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.access
@@ -109,7 +110,7 @@ func (p *Pass) Renew(c Claims) error {
 }
 
 // survives reports whether the pass was admitted after a lockout, or is spared by it.
-func (p *Pass) survives(lockout presence.Access) bool {
+func (p *Pass) survives(lockout model.Access) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.access.Lockouts >= lockout.Lockouts {
@@ -130,7 +131,7 @@ func (p *Pass) Context(ctx context.Context, isKey bool) context.Context {
 		if isKey && !suspended {
 			p.end(ErrRevoked)
 		} else {
-			p.end(lockedOut(presence.Access{Suspended: suspended}))
+			p.end(lockedOut(model.Access{Suspended: suspended}))
 		}
 	}}
 	if isKey {
@@ -144,7 +145,7 @@ func (p *Pass) Context(ctx context.Context, isKey bool) context.Context {
 // Admit registers a socket or call whose login has read access; hash is that of its credential. It fails if the user has been
 // locked out since that read. Otherwise end, which must not block, is called at every later
 // lockout until Release.
-func (l *Lockouts) Admit(user presence.UserID, hash [32]byte, access presence.Access, end func(why error)) (*Pass, error) {
+func (l *Lockouts) Admit(user presence.UserID, hash [32]byte, access model.Access, end func(why error)) (*Pass, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if latest := l.latest(user); latest.Lockouts > access.Lockouts {
@@ -175,14 +176,14 @@ func (l *Lockouts) Release(p *Pass) {
 
 // Apply ends the passes that predate a lockout and that it does not spare. It then calls signOff, which
 // must not block, unless a pass is left. Lockouts may be repeated and arrive in any order.
-func (l *Lockouts) Apply(user presence.UserID, access presence.Access, now time.Time, signOff func()) {
+func (l *Lockouts) Apply(user presence.UserID, access model.Access, now time.Time, signOff func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.latest(user).Lockouts >= access.Lockouts {
 		return
 	}
 	if l.young == nil || now.Sub(l.rotated) >= lockoutMemory {
-		l.young, l.old, l.rotated = map[presence.UserID]presence.Access{}, l.young, now
+		l.young, l.old, l.rotated = map[presence.UserID]model.Access{}, l.young, now
 	}
 	l.young[user] = access
 	returned := false
@@ -214,14 +215,14 @@ func (l *Lockouts) Reset() map[presence.UserID]uint64 {
 	return counts
 }
 
-func (l *Lockouts) latest(user presence.UserID) presence.Access {
+func (l *Lockouts) latest(user presence.UserID) model.Access {
 	if a, ok := l.young[user]; ok {
 		return a
 	}
 	return l.old[user]
 }
 
-func lockedOut(a presence.Access) error {
+func lockedOut(a model.Access) error {
 	switch {
 	case a.Suspended:
 		return ports.ErrSuspended

@@ -8,6 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -51,11 +52,11 @@ func (p *publicAPI) registerAlerts() {
 	})
 }
 
-func (b AlertChoiceBody) choice(friend presence.PublicID) presence.AlertChoice {
-	return presence.AlertChoice{Friend: friend, Near: b.Near, Places: b.Places, Silent: b.Silent, Battery: b.Battery}
+func (b AlertChoiceBody) choice(friend presence.PublicID) model.AlertChoice {
+	return model.AlertChoice{Friend: friend, Near: b.Near, Places: b.Places, Silent: b.Silent, Battery: b.Battery}
 }
 
-func choiceBody(c presence.AlertChoice) AlertChoiceBody {
+func choiceBody(c model.AlertChoice) AlertChoiceBody {
 	return AlertChoiceBody{Near: c.Near, Places: c.Places, Silent: c.Silent, Battery: c.Battery}
 }
 

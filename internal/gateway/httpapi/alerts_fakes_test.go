@@ -15,10 +15,11 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
-const annsBrowser = presence.BrowserKeyPrefix + "ANN"
+const annsBrowser = model.BrowserKeyPrefix + "ANN"
 
 // alertNode is a bench with the ports of alerts. They record their calls, and return what the test sets.
 type alertNode struct {
@@ -26,10 +27,10 @@ type alertNode struct {
 	otherAlertPorts
 	calls       []string
 	err         error
-	places      []presence.OwnPlace
-	visits      []presence.PlaceVisit
-	transitions []presence.PlaceTransition
-	choices     []presence.AlertChoice
+	places      []model.OwnPlace
+	visits      []model.PlaceVisit
+	transitions []model.PlaceTransition
+	choices     []model.AlertChoice
 }
 
 // otherAlertPorts has the methods that no test here calls.
@@ -55,11 +56,11 @@ type appAndBrowserKeys struct{ ports.Keys }
 
 func (appAndBrowserKeys) Watch(string, func()) func() { return func() {} }
 
-func (appAndBrowserKeys) Check(_ context.Context, key string) (presence.DeviceKey, error) {
+func (appAndBrowserKeys) Check(_ context.Context, key string) (model.DeviceKey, error) {
 	if key == annsBrowser {
-		return presence.DeviceKey{User: 1, Public: "ann", Device: "firefox", Browser: true}, nil
+		return model.DeviceKey{User: 1, Public: "ann", Device: "firefox", Browser: true}, nil
 	}
-	return presence.DeviceKey{User: 1, Public: "ann", Device: "watch"}, nil
+	return model.DeviceKey{User: 1, Public: "ann", Device: "watch"}, nil
 }
 
 func (n *alertNode) note(what ...any) error {
@@ -67,37 +68,37 @@ func (n *alertNode) note(what ...any) error {
 	return n.err
 }
 
-func (n *alertNode) PutPlace(_ context.Context, user presence.UserID, g presence.Geofence) (presence.OwnPlace, bool, error) {
+func (n *alertNode) PutPlace(_ context.Context, user presence.UserID, g model.Geofence) (model.OwnPlace, bool, error) {
 	created := len(n.places) == 0
-	n.places = []presence.OwnPlace{{Geofence: g}}
+	n.places = []model.OwnPlace{{Geofence: g}}
 	return n.places[0], created, n.note("put", user, g.ID)
 }
 
-func (n *alertNode) Places(context.Context, presence.UserID) ([]presence.OwnPlace, error) {
+func (n *alertNode) Places(context.Context, presence.UserID) ([]model.OwnPlace, error) {
 	return n.places, n.err
 }
 
-func (n *alertNode) DeletePlace(_ context.Context, user presence.UserID, id presence.PlaceID) error {
+func (n *alertNode) DeletePlace(_ context.Context, user presence.UserID, id model.PlaceID) error {
 	return n.note("delete", user, id)
 }
 
-func (n *alertNode) Visits(context.Context, presence.UserID) ([]presence.PlaceVisit, error) {
+func (n *alertNode) Visits(context.Context, presence.UserID) ([]model.PlaceVisit, error) {
 	return n.visits, n.err
 }
 
-func (n *alertNode) TakeTransitions(_ context.Context, user presence.UserID, device presence.DeviceID) ([]presence.PlaceTransition, error) {
+func (n *alertNode) TakeTransitions(_ context.Context, user presence.UserID, device model.DeviceID) ([]model.PlaceTransition, error) {
 	return n.transitions, n.note("take", user, device)
 }
 
-func (n *alertNode) Offers(context.Context, presence.UserID) ([]presence.PlaceOffer, error) {
+func (n *alertNode) Offers(context.Context, presence.UserID) ([]model.PlaceOffer, error) {
 	return nil, nil
 }
 
-func (n *alertNode) TrackerRegions(context.Context, presence.UserID, presence.DeviceID) ([]presence.OwnPlace, string, presence.Millis, error) {
+func (n *alertNode) TrackerRegions(context.Context, presence.UserID, model.DeviceID) ([]model.OwnPlace, string, presence.Millis, error) {
 	return nil, "", 0, nil
 }
 
-func (n *alertNode) PressSOS(_ context.Context, user presence.UserID, _ presence.DeviceID, _ ...presence.Fix) (friends, reachable int, err error) {
+func (n *alertNode) PressSOS(_ context.Context, user presence.UserID, _ model.DeviceID, _ ...model.Fix) (friends, reachable int, err error) {
 	return 3, 2, n.note("sos", user, true, "fixes", len(n.history[user]))
 }
 
@@ -105,22 +106,22 @@ func (n *alertNode) EndSOS(_ context.Context, user presence.UserID) (int, error)
 	return 3, n.note("sos", user, false, "fixes", len(n.history[user]))
 }
 
-func (n *alertNode) DefaultChoice(context.Context, presence.UserID) (presence.AlertChoice, error) {
-	return presence.AlertChoice{}, ports.ErrNotFound
+func (n *alertNode) DefaultChoice(context.Context, presence.UserID) (model.AlertChoice, error) {
+	return model.AlertChoice{}, ports.ErrNotFound
 }
 
-func (n *alertNode) Choose(_ context.Context, user presence.UserID, c presence.AlertChoice) error {
-	n.choices = []presence.AlertChoice{c}
+func (n *alertNode) Choose(_ context.Context, user presence.UserID, c model.AlertChoice) error {
+	n.choices = []model.AlertChoice{c}
 	return n.note("choose", user)
 }
 
-func (n *alertNode) Choices(context.Context, presence.UserID) ([]presence.AlertChoice, error) {
+func (n *alertNode) Choices(context.Context, presence.UserID) ([]model.AlertChoice, error) {
 	return n.choices, n.err
 }
 
 func (n *alertNode) PublicKey() string { return "BKey" }
 
-func (n *alertNode) Subscribe(_ context.Context, user presence.UserID, s presence.PushSubscription) (string, error) {
+func (n *alertNode) Subscribe(_ context.Context, user presence.UserID, s model.PushSubscription) (string, error) {
 	return "s1", n.note("subscribe", user, s.Endpoint, s.P256DH, s.Auth, s.Device)
 }
 

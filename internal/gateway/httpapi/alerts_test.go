@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -57,7 +58,7 @@ func TestPlaces(t *testing.T) {
 	n.answers(204, "", "DELETE", "/v1/me/places/school", "")
 	require.Equal(t, []string{"put 1 school", "put 1 school", "delete 1 school"}, n.calls)
 
-	n.visits = []presence.PlaceVisit{{User: "bob", Place: "gym", Name: "Gym", Since: 7}, {User: "eve", Place: "h", Name: "Home"}}
+	n.visits = []model.PlaceVisit{{User: "bob", Place: "gym", Name: "Gym", Since: 7}, {User: "eve", Place: "h", Name: "Home"}}
 	n.answers(200, `{"visits":[{"user":"bob","place":"gym","name":"Gym","since":7},{"user":"eve","place":"h","name":"Home"}]}`, "GET", "/v1/visits", "")
 
 	n.err = ports.ErrNotFound
@@ -173,10 +174,10 @@ func TestPush(t *testing.T) {
 
 func TestOwnTracksTransitions(t *testing.T) {
 	n, u := newAlertNode(t, nil), presence.Unset()
-	n.near[1] = []presence.Near{{Position: &presence.Position{User: "bob", At: point(t, 1.5, 2.5), TS: 9000, Accuracy: 12, Speed: u, Heading: u, Battery: u}}}
-	n.transitions = []presence.PlaceTransition{
-		{Alert: presence.Alert{Kind: presence.PlaceAlert, User: "bob", On: true, TS: 7000, Name: "Gym"}, Created: 1000},
-		{Alert: presence.Alert{Kind: presence.PlaceAlert, User: "rob", TS: 8000, Name: "Home"}, Created: 2000},
+	n.near[1] = []model.Near{{Position: &presence.Position{User: "bob", At: point(t, 1.5, 2.5), TS: 9000, Accuracy: 12, Speed: u, Heading: u, Battery: u}}}
+	n.transitions = []model.PlaceTransition{
+		{Alert: model.Alert{Kind: model.PlaceAlert, User: "bob", On: true, TS: 7000, Name: "Gym"}, Created: 1000},
+		{Alert: model.Alert{Kind: model.PlaceAlert, User: "rob", TS: 8000, Name: "Home"}, Created: 2000},
 	}
 	report := func(message string, headers ...string) string {
 		w := n.call("", "POST", "/in/"+annsKey, message, headers...)

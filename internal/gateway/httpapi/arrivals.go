@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -23,8 +24,8 @@ type ArrivalBody struct {
 
 // ArrivalPlaceBody names a place without its circle.
 type ArrivalPlaceBody struct {
-	ID   presence.PlaceID `json:"id" example:"school"`
-	Name string           `json:"name" example:"School" doc:"Its present name"`
+	ID   model.PlaceID `json:"id" example:"school"`
+	Name string        `json:"name" example:"School" doc:"Its present name"`
 }
 
 // ArrivalsBody is a page of one user's arrivals and departures.

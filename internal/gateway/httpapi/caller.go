@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/consent"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -22,9 +23,9 @@ type caller struct {
 	id     presence.UserID
 	public presence.PublicID
 	most   *edge.Allowance
-	key    *presence.DeviceKey // nil = a JWT
-	claims edge.Claims         // only Pools and Hash if another node has checked them
-	access presence.Access
+	key    *model.DeviceKey // nil = a JWT
+	claims edge.Claims      // only Pools and Hash if another node has checked them
+	access model.Access
 
 	checked time.Time // when this node began to authenticate the caller
 
@@ -60,7 +61,7 @@ func (p *publicAPI) asReporter(ctx huma.Context, next func(huma.Context)) {
 func (p *publicAPI) withToken(ctx huma.Context, next func(huma.Context), kind callKind) {
 	r, _ := humago.Unwrap(ctx)
 	token, problem := bearer(r, `Bearer realm="kith"`)
-	if key, _ := basicPassword(r); strings.HasPrefix(key, presence.AppKeyPrefix) {
+	if key, _ := basicPassword(r); strings.HasPrefix(key, model.AppKeyPrefix) {
 		token, problem = key, nil
 	}
 	if problem != nil {
@@ -75,7 +76,7 @@ func (p *publicAPI) asTracker(ctx huma.Context, next func(huma.Context)) {
 	const challenge = `Basic realm="kith", charset="UTF-8"`
 	r, _ := humago.Unwrap(ctx)
 	token, ok := basicPassword(r)
-	if key, _ := bearer(r, ""); strings.HasPrefix(key, presence.AppKeyPrefix) {
+	if key, _ := bearer(r, ""); strings.HasPrefix(key, model.AppKeyPrefix) {
 		token, ok = key, true
 	}
 	if !ok {
@@ -102,7 +103,7 @@ func (p *publicAPI) authenticate(ctx context.Context, r *http.Request, token str
 		c.claims.Hash = edge.HashOf(token)
 		return c, nil
 	}
-	if p.ports.Keys == nil || !presence.IsDeviceKey(token) {
+	if p.ports.Keys == nil || !model.IsDeviceKey(token) {
 		claims, err := p.auth.User(token, now)
 		return &caller{public: claims.User, claims: claims}, err
 	}
@@ -125,7 +126,7 @@ func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, chal
 		defer cancel()
 		ctx = huma.WithContext(ctx, backdated(ctx.Context(), r, now))
 	}
-	if p.ports.Keys != nil && presence.IsDeviceKey(token) {
+	if p.ports.Keys != nil && model.IsDeviceKey(token) {
 		call, cancel := context.WithCancelCause(ctx.Context())
 		defer cancel(nil)
 		defer p.ports.Keys.Watch(token, func() { cancel(noAccess(edge.ErrRevoked, challenge)) })()
@@ -246,7 +247,7 @@ func (p *publicAPI) asEither(ctx huma.Context, next func(huma.Context)) {
 	switch {
 	case problem != nil:
 		p.refuse(ctx, problem)
-	case (strings.Count(token, ".") == 2 || presence.IsDeviceKey(token)) && p.auth.Scopes(token) == 0:
+	case (strings.Count(token, ".") == 2 || model.IsDeviceKey(token)) && p.auth.Scopes(token) == 0:
 		p.asUser(ctx, next)
 	default:
 		p.asOperator(ctx, func(ctx huma.Context) { next(huma.WithValue(ctx, callerKey{}, &caller{})) })

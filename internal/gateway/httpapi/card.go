@@ -2,7 +2,7 @@ package httpapi
 
 import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // CardBody is how a user is shown.
@@ -20,16 +20,16 @@ type CardChangeBody struct {
 // cardBytes is more than any CardChangeBody takes.
 const cardBytes = 4 << 10
 
-func (b *CardChangeBody) change() (c presence.CardChange, err error) {
+func (b *CardChangeBody) change() (c model.CardChange, err error) {
 	if b.Name != nil {
-		name, err := presence.ParseName(*b.Name)
+		name, err := model.ParseName(*b.Name)
 		if err != nil {
 			return c, edge.BadField("name", "name: %v", err)
 		}
 		c.Name = &name
 	}
 	if b.Color != nil {
-		color, err := presence.ParseColor(*b.Color)
+		color, err := model.ParseColor(*b.Color)
 		if err != nil {
 			return c, edge.BadField("color", "color: %v", err)
 		}

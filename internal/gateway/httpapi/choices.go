@@ -9,8 +9,8 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const (
@@ -101,7 +101,7 @@ func (p *publicAPI) chargeChoice(who *caller, f *wire.Frame) error {
 }
 
 // applyChoice carries out a frame for which edge.Protective is true.
-func (p *publicAPI) applyChoice(ctx context.Context, device presence.DeviceID, f *wire.Frame) (out ChosenBody, err error) {
+func (p *publicAPI) applyChoice(ctx context.Context, device model.DeviceID, f *wire.Frame) (out ChosenBody, err error) {
 	user, op := callerOf(ctx).id, ports.FriendOp(f.Op)
 	switch {
 	case f.Type == wire.Share:
@@ -124,7 +124,7 @@ func (p *publicAPI) applyChoice(ctx context.Context, device presence.DeviceID, f
 		err = p.ports.Strangers.CallStranger(ctx, user, edge.StrangerCall(f))
 	default:
 		var begin func()
-		if begin, err = p.ports.Strangers.OptIn(ctx, user, presence.MeetingChange{EndMatches: f.EndMatches}, ""); err == nil {
+		if begin, err = p.ports.Strangers.OptIn(ctx, user, model.MeetingChange{EndMatches: f.EndMatches}, ""); err == nil {
 			begin()
 		}
 	}

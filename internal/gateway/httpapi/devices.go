@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/apps"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -24,10 +25,10 @@ type NewDeviceBody struct {
 
 // DeviceKeyBody is a new app key.
 type DeviceKeyBody struct {
-	Device presence.DeviceID `json:"device" example:"pixel"`
-	Key    string            `json:"key" doc:"Returned only once; valid until revoked"`
-	URLs   apps.DeviceURLs   `json:"urls"`
-	Apps   []apps.AppSetup   `json:"apps"`
+	Device model.DeviceID  `json:"device" example:"pixel"`
+	Key    string          `json:"key" doc:"Returned only once; valid until revoked"`
+	URLs   apps.DeviceURLs `json:"urls"`
+	Apps   []apps.AppSetup `json:"apps"`
 }
 
 // DevicesBody lists a user's keys.
@@ -37,12 +38,12 @@ type DevicesBody struct {
 
 // DeviceBody describes a key.
 type DeviceBody struct {
-	Device   presence.DeviceID `json:"device" example:"pixel"`
-	Kind     string            `json:"kind" enum:"app,browser"`
-	Created  presence.Millis   `json:"created" doc:"Unix milliseconds"`
-	LastSeen presence.Millis   `json:"last_seen,omitempty" doc:"Time of the last request or connection in Unix milliseconds, accurate to a minute; absent if never used"`
-	Current  bool              `json:"current,omitempty" doc:"This request was made with this key"`
-	Dropped  *DroppedBody      `json:"dropped,omitempty"`
+	Device   model.DeviceID  `json:"device" example:"pixel"`
+	Kind     string          `json:"kind" enum:"app,browser"`
+	Created  presence.Millis `json:"created" doc:"Unix milliseconds"`
+	LastSeen presence.Millis `json:"last_seen,omitempty" doc:"Time of the last request or connection in Unix milliseconds, accurate to a minute; absent if never used"`
+	Current  bool            `json:"current,omitempty" doc:"This request was made with this key"`
+	Dropped  *DroppedBody    `json:"dropped,omitempty"`
 }
 
 // DevicePath names a device in a path.
@@ -107,8 +108,8 @@ func withJSON(op huma.Operation, status int) huma.Operation {
 	return op
 }
 
-func parseKeyName(s string) (presence.DeviceID, error) {
-	device, err := presence.ParseKeyName(s)
+func parseKeyName(s string) (model.DeviceID, error) {
+	device, err := model.ParseKeyName(s)
 	if err != nil {
 		return "", edge.BadField("device", "%v", err)
 	}
@@ -123,7 +124,7 @@ func (p *publicAPI) failKeys(err error) *edge.Problem {
 	case errors.Is(err, ports.ErrConflict):
 		return edge.NewProblem(http.StatusConflict, wire.Conflict, "a device with this name already exists; choose another name or revoke that device")
 	case errors.Is(err, ports.ErrTooMany):
-		return edge.NewProblem(http.StatusConflict, wire.TooMany, "a user can have at most %d devices and browsers; revoke one first", presence.MaxDeviceKeys)
+		return edge.NewProblem(http.StatusConflict, wire.TooMany, "a user can have at most %d devices and browsers; revoke one first", model.MaxDeviceKeys)
 	}
 	return p.fail(err)
 }
@@ -174,7 +175,7 @@ func (p *publicAPI) listDevices(ctx context.Context, in *UserPath) (*devicesOutp
 	if err != nil {
 		return nil, p.failKeys(err)
 	}
-	var drops []presence.Drop
+	var drops []model.Drop
 	if len(keys) > 0 {
 		if drops, err = p.drops(ctx, keys[0].User); err != nil {
 			return nil, p.fail(err)

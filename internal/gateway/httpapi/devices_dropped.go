@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,20 +21,20 @@ type DroppedBody struct {
 }
 
 // drop counts the refused points of a request that succeeds. kind names its format in traces.
-func (p *publicAPI) drop(ctx context.Context, device presence.DeviceID, kind string, refused ...*wire.Error) {
+func (p *publicAPI) drop(ctx context.Context, device model.DeviceID, kind string, refused ...*wire.Error) {
 	c := callerOf(ctx)
 	for _, why := range refused {
 		p.ports.Hub.RefusedFix(c.public, kind, why)
 	}
 	if len(refused) > 0 && p.ports.Phones != nil {
 		last := refused[len(refused)-1]
-		p.ports.Phones.AddDrop(ctx, c.id, presence.Drop{
+		p.ports.Phones.AddDrop(ctx, c.id, model.Drop{
 			Device: c.device(device), Count: int64(len(refused)), At: p.millis(), Code: last.Code.String(), Message: last.Message,
 		})
 	}
 }
 
-func (p *publicAPI) drops(ctx context.Context, user presence.UserID) ([]presence.Drop, error) {
+func (p *publicAPI) drops(ctx context.Context, user presence.UserID) ([]model.Drop, error) {
 	if p.ports.Phones == nil {
 		return nil, nil
 	}
@@ -41,7 +42,7 @@ func (p *publicAPI) drops(ctx context.Context, user presence.UserID) ([]presence
 }
 
 // droppedOf returns nil if device has no dropped points.
-func droppedOf(all []presence.Drop, device presence.DeviceID) *DroppedBody {
+func droppedOf(all []model.Drop, device model.DeviceID) *DroppedBody {
 	for _, d := range all {
 		if d.Device == device {
 			return &DroppedBody{Count: d.Count, At: d.At, Code: d.Code, Message: d.Message}

@@ -11,15 +11,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 type brokenKeys struct{ ports.Keys }
 
 func (brokenKeys) Watch(string, func()) func() { return func() {} }
 
-func (brokenKeys) Check(context.Context, string) (presence.DeviceKey, error) {
-	return presence.DeviceKey{}, errors.New("disk I/O error")
+func (brokenKeys) Check(context.Context, string) (model.DeviceKey, error) {
+	return model.DeviceKey{}, errors.New("disk I/O error")
 }
 
 func TestHT9_AKeyThatCannotBeCheckedIsNotRefused(t *testing.T) {

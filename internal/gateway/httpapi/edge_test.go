@@ -18,6 +18,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -285,7 +286,7 @@ func manyRows(n int) []ports.HistoryRow {
 	rows := make([]ports.HistoryRow, n)
 	for i := range rows {
 		u := presence.Unset()
-		rows[i] = ports.HistoryRow{Device: "phone", Fix: presence.Fix{
+		rows[i] = ports.HistoryRow{Device: "phone", Fix: model.Fix{
 			At: geo.Point{Lat: 515_000_000 + int32(i), Lng: -1_200_000 - int32(i)}, Seq: uint64(i + 1), TS: presence.Millis(sentAt + i), Sent: presence.Millis(sentAt + i),
 			Accuracy: u, Altitude: u, Speed: u, Heading: u, Battery: u,
 		}}

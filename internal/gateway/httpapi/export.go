@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -37,18 +38,18 @@ var exports = map[string]export{
 
 // RowBody is one fix of history. What the device did not send is absent.
 type RowBody struct {
-	Device   presence.DeviceID `json:"device"`
-	Seq      uint64            `json:"seq" doc:"Increases with each fix of a device"`
-	TS       presence.Millis   `json:"ts" doc:"Time of the fix in Unix milliseconds"`
-	Sent     presence.Millis   `json:"sent,omitempty" doc:"The device's own time, if it differs from ts"`
-	Lat      float64           `json:"lat" doc:"Degrees"`
-	Lng      float64           `json:"lng" doc:"Degrees"`
-	Accuracy *float32          `json:"acc,omitempty" doc:"Metres; radius of 68% confidence"`
-	Altitude *float32          `json:"alt,omitempty" doc:"Metres"`
-	Speed    *float32          `json:"speed,omitempty" doc:"m/s"`
-	Heading  *float32          `json:"heading,omitempty" doc:"Degrees in [0, 360)"`
-	Battery  *float32          `json:"battery,omitempty" doc:"0 to 1"`
-	Mock     bool              `json:"mock,omitempty" doc:"The position is simulated"`
+	Device   model.DeviceID  `json:"device"`
+	Seq      uint64          `json:"seq" doc:"Increases with each fix of a device"`
+	TS       presence.Millis `json:"ts" doc:"Time of the fix in Unix milliseconds"`
+	Sent     presence.Millis `json:"sent,omitempty" doc:"The device's own time, if it differs from ts"`
+	Lat      float64         `json:"lat" doc:"Degrees"`
+	Lng      float64         `json:"lng" doc:"Degrees"`
+	Accuracy *float32        `json:"acc,omitempty" doc:"Metres; radius of 68% confidence"`
+	Altitude *float32        `json:"alt,omitempty" doc:"Metres"`
+	Speed    *float32        `json:"speed,omitempty" doc:"m/s"`
+	Heading  *float32        `json:"heading,omitempty" doc:"Degrees in [0, 360)"`
+	Battery  *float32        `json:"battery,omitempty" doc:"0 to 1"`
+	Mock     bool            `json:"mock,omitempty" doc:"The position is simulated"`
 }
 
 // HistoryBody is a page of history.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -25,17 +26,17 @@ const (
 type gpxEncoder struct {
 	w      *bufio.Writer
 	open   bool
-	device presence.DeviceID // of the open track
-	last   presence.Millis   // of its last point
+	device model.DeviceID  // of the open track
+	last   presence.Millis // of its last point
 
-	held  map[presence.DeviceID][]presence.Fix
-	order []presence.DeviceID // keys of held, by first appearance
-	count int                 // fixes in held
+	held  map[model.DeviceID][]model.Fix
+	order []model.DeviceID // keys of held, by first appearance
+	count int              // fixes in held
 }
 
 func newGPX(w *bufio.Writer) encoder {
 	fmt.Fprint(w, xml.Header, `<gpx xmlns="http://www.topografix.com/GPX/1/1" version="1.1" creator="Kith">`)
-	return &gpxEncoder{w: w, held: map[presence.DeviceID][]presence.Fix{}}
+	return &gpxEncoder{w: w, held: map[model.DeviceID][]model.Fix{}}
 }
 
 func (e *gpxEncoder) row(r *ports.HistoryRow) {
@@ -59,14 +60,14 @@ func (e *gpxEncoder) row(r *ports.HistoryRow) {
 	e.order, e.count = nil, 0
 }
 
-func (e *gpxEncoder) release(device presence.DeviceID) {
+func (e *gpxEncoder) release(device model.DeviceID) {
 	for _, fix := range e.held[device] {
 		e.point(device, &fix)
 	}
 	delete(e.held, device)
 }
 
-func (e *gpxEncoder) point(device presence.DeviceID, f *presence.Fix) {
+func (e *gpxEncoder) point(device model.DeviceID, f *model.Fix) {
 	switch {
 	case !e.open || device != e.device:
 		e.closeTrack()

@@ -23,6 +23,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -194,7 +195,7 @@ func TestExportKeepsDeviceNames(t *testing.T) {
 		"pixel": "pixel", "Zoë’s iPhone": `"Zoë’s iPhone"`, "x;=1+1": `"x;=1+1"`, "x;=1+1;": `"x;'=1+1;"`, " =1": `"' =1"`,
 	} {
 		rows := manyRows(1)
-		rows[0].Device = presence.DeviceCalled(name)
+		rows[0].Device = model.DeviceCalled(name)
 		require.Contains(t, string(encodeRows("csv", rows, "")), ","+cell+",")
 		require.Contains(t, string(encodeRows("gpx", rows, "")), "<name>"+name+"</name>")
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -36,9 +37,9 @@ type fakeNode struct {
 	why        string // not ready
 	last       presence.UserID
 	ids        map[presence.PublicID]presence.UserID
-	friends    map[presence.PublicID]map[presence.PublicID]presence.Share
+	friends    map[presence.PublicID]map[presence.PublicID]model.Share
 	history    map[presence.UserID][]ports.HistoryRow
-	near       map[presence.UserID][]presence.Near
+	near       map[presence.UserID][]model.Near
 	me         ports.Me // everybody's
 	reports    int
 	failure    error         // what Views and Operator return, if not nil
@@ -65,9 +66,9 @@ func (n *fakeNode) name(id presence.UserID) presence.PublicID {
 	return ""
 }
 
-func (n *fakeNode) Rest(presence.UserID, presence.ConnID, presence.DeviceID) {}
+func (n *fakeNode) Rest(presence.UserID, model.ConnID, model.DeviceID) {}
 
-func (n *fakeNode) Report(b *presence.Batch) {
+func (n *fakeNode) Report(b *model.Batch) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.reports++
@@ -87,7 +88,7 @@ func (n *fakeNode) Report(b *presence.Batch) {
 	n.hub.Durable(b)
 }
 
-func (n *fakeNode) Nearby(ctx context.Context, user presence.UserID) ([]presence.Near, error) {
+func (n *fakeNode) Nearby(ctx context.Context, user presence.UserID) ([]model.Near, error) {
 	if n.hang {
 		<-ctx.Done()
 		return nil, ctx.Err()
@@ -137,11 +138,11 @@ func (n *fakeNode) Share(context.Context, presence.UserID, presence.PublicID, pr
 	return nil
 }
 
-func (n *fakeNode) Cards(context.Context, []presence.PublicID) ([]presence.Person, error) {
+func (n *fakeNode) Cards(context.Context, []presence.PublicID) ([]model.Person, error) {
 	return nil, nil
 }
 
-func (n *fakeNode) SetCard(_ context.Context, _ presence.UserID, change presence.CardChange) error {
+func (n *fakeNode) SetCard(_ context.Context, _ presence.UserID, change model.CardChange) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.me.Card = change.On(n.me.Card)
@@ -164,7 +165,7 @@ func (n *fakeNode) Erase(ctx context.Context, user presence.UserID) error {
 	return n.EraseUser(ctx, name)
 }
 
-func (n *fakeNode) PutUser(_ context.Context, user presence.PublicID, change presence.CardChange) (bool, error) {
+func (n *fakeNode) PutUser(_ context.Context, user presence.PublicID, change model.CardChange) (bool, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.failure != nil {
@@ -182,7 +183,7 @@ func (n *fakeNode) GetUser(_ context.Context, user presence.PublicID) (ports.Use
 	if n.ids[user] == 0 {
 		return ports.UserInfo{}, ports.ErrNotFound
 	}
-	return ports.UserInfo{User: user, Created: 1_799_000_000_000, Self: ports.Self{Card: n.me.Card, Share: presence.Share{Mode: presence.Area, Until: 1_900_000_000_000, Then: presence.None}}}, n.failure
+	return ports.UserInfo{User: user, Created: 1_799_000_000_000, Self: ports.Self{Card: n.me.Card, Share: model.Share{Mode: presence.Area, Until: 1_900_000_000_000, Then: presence.None}}}, n.failure
 }
 
 func (n *fakeNode) EraseUser(_ context.Context, user presence.PublicID) error {
@@ -216,9 +217,9 @@ func (n *fakeNode) SetFriends(_ context.Context, a, b presence.PublicID, friends
 			continue
 		}
 		if n.friends[pair[0]] == nil {
-			n.friends[pair[0]] = map[presence.PublicID]presence.Share{}
+			n.friends[pair[0]] = map[presence.PublicID]model.Share{}
 		}
-		n.friends[pair[0]][pair[1]] = presence.Share{}
+		n.friends[pair[0]][pair[1]] = model.Share{}
 	}
 	return nil
 }
@@ -318,8 +319,8 @@ func newBench(t testing.TB, change func(*HTTPConfig)) *bench {
 func (b *bench) reset() {
 	*b.fakeNode = fakeNode{
 		hub: b.hub, ids: map[presence.PublicID]presence.UserID{},
-		friends: map[presence.PublicID]map[presence.PublicID]presence.Share{},
-		history: map[presence.UserID][]ports.HistoryRow{}, near: map[presence.UserID][]presence.Near{},
+		friends: map[presence.PublicID]map[presence.PublicID]model.Share{},
+		history: map[presence.UserID][]ports.HistoryRow{}, near: map[presence.UserID][]model.Near{},
 	}
 	b.id("ann")
 	b.id("bob")

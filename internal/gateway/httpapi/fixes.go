@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/privilege"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -86,13 +87,13 @@ func (p *publicAPI) reportFixes(ctx context.Context, in *rawInput) (*struct{ Bod
 	}
 	out := &struct{ Body ReportedBody }{ReportedBody{Refused: []RefusedBody{}}}
 	check := wire.Checker{Now: p.millis(), SeqRequired: true}
-	fixes := make([]presence.Fix, 0, len(report.Fixes))
+	fixes := make([]model.Fix, 0, len(report.Fixes))
 	var refused []*wire.Error
 	for i := range report.Fixes {
 		item := &report.Fixes[i]
 		bad := item.Err
 		if bad == nil {
-			var fix presence.Fix
+			var fix model.Fix
 			if fix, bad = check.Fix(&item.Raw); bad == nil {
 				fixes = append(fixes, fix)
 				continue
@@ -101,7 +102,7 @@ func (p *publicAPI) reportFixes(ctx context.Context, in *rawInput) (*struct{ Bod
 		refused = append(refused, bad)
 		out.Body.Refused = append(out.Body.Refused, RefusedBody{Index: i, Code: bad.Code.String(), Field: bad.Field, Message: bad.Message})
 	}
-	if err := p.record(ctx, &presence.Batch{Device: report.Device, Fixes: fixes, More: report.More}); err != nil {
+	if err := p.record(ctx, &model.Batch{Device: report.Device, Fixes: fixes, More: report.More}); err != nil {
 		return nil, err
 	}
 	p.drop(ctx, report.Device, "fixes", refused...)
@@ -111,7 +112,7 @@ func (p *publicAPI) reportFixes(ctx context.Context, in *rawInput) (*struct{ Bod
 
 // record hands what a device of the caller reported to their actor, in rising Seq,
 // and returns once it is durable.
-func (p *publicAPI) record(ctx context.Context, b *presence.Batch) error {
+func (p *publicAPI) record(ctx context.Context, b *model.Batch) error {
 	if len(b.Fixes) == 0 {
 		return nil
 	}
@@ -120,7 +121,7 @@ func (p *publicAPI) record(ctx context.Context, b *presence.Batch) error {
 	}
 	c, now, hub := callerOf(ctx), p.cfg.Now(), p.ports.Hub
 	b.Device = c.device(b.Device)
-	slices.SortStableFunc(b.Fixes, func(a, b presence.Fix) int { return cmp.Compare(a.Seq, b.Seq) })
+	slices.SortStableFunc(b.Fixes, func(a, b model.Fix) int { return cmp.Compare(a.Seq, b.Seq) })
 	waiter := hub.Await()
 	defer waiter.Close()
 	b.User, b.Conn, b.Received = c.id, waiter.ID(), presence.Micros(now.UnixMicro())

@@ -14,8 +14,8 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const sentAt = 1_799_999_990_000 // ten seconds before testNow
@@ -35,7 +35,7 @@ func TestHT1_ReportedFixesAreDurableWhenAnswered(t *testing.T) {
 	require.Equal(t, ReportedBody{Accepted: 2, Refused: []RefusedBody{}}, got)
 	rows := b.history[b.id("ann")]
 	require.Len(t, rows, 2)
-	require.Equal(t, presence.DefaultDevice, rows[0].Device)
+	require.Equal(t, model.DefaultDevice, rows[0].Device)
 	require.EqualValues(t, 2, rows[0].Fix.Seq)
 	require.Equal(t, point(t, 51.6, -0.13), rows[0].Fix.At)
 	require.EqualValues(t, 12, rows[0].Fix.Accuracy)
@@ -70,10 +70,10 @@ func TestBatchesArriveInOrderOfSeq(t *testing.T) {
 
 type catcher struct {
 	*fakeNode
-	batch *presence.Batch
+	batch *model.Batch
 }
 
-func (c *catcher) Report(b *presence.Batch) {
+func (c *catcher) Report(b *model.Batch) {
 	c.batch = b
 	c.fakeNode.Report(b)
 }
@@ -167,7 +167,7 @@ type forgetful struct {
 	lose bool
 }
 
-func (f *forgetful) Report(b *presence.Batch) {
+func (f *forgetful) Report(b *model.Batch) {
 	if f.lose {
 		f.hub.Lost(b)
 	}
@@ -255,7 +255,7 @@ func TestWaitForTheDatabaseOutlivesTheBodyDeadline(t *testing.T) {
 // later confirms after the deadline for the body.
 type later struct{ *fakeNode }
 
-func (l *later) Report(b *presence.Batch) {
+func (l *later) Report(b *model.Batch) {
 	time.AfterFunc(2*bodyWithin, func() { l.fakeNode.Report(b) })
 }
 

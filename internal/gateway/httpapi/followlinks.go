@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/followlink"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -62,7 +63,7 @@ func (p *publicAPI) registerLinks() {
 
 func (p *publicAPI) createLink(ctx context.Context, in *struct{ Body *LinkPostBody }) (*struct{ Body NewLinkBody }, error) {
 	body := cmp.Or(in.Body, &LinkPostBody{})
-	name, err := presence.ParseName(body.Name)
+	name, err := model.ParseName(body.Name)
 	if err != nil {
 		return nil, edge.BadField("name", "name: %v", err)
 	}

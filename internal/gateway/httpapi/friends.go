@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -119,7 +120,7 @@ func (p *publicAPI) friends(ctx context.Context, in *friendsInput) (*friendsOutp
 		return nil, p.fail(err)
 	}
 	out := &friendsOutput{Body: FriendsBody{Friends: make([]FriendBody, 0, len(list))}}
-	shares := make(map[presence.PublicID]presence.Share, len(list))
+	shares := make(map[presence.PublicID]model.Share, len(list))
 	for _, f := range list {
 		out.Body.Friends = append(out.Body.Friends, FriendBody{User: f.User, Share: shareBody(f.Share)})
 		shares[f.User] = f.Share

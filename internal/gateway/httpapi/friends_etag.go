@@ -12,11 +12,12 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // friendsETag returns the entity tag of a friend list. It depends only on the content, so all nodes agree.
-func friendsETag(shares map[presence.PublicID]presence.Share) string {
+func friendsETag(shares map[presence.PublicID]model.Share) string {
 	sum := sha256.New()
 	for _, friend := range slices.Sorted(maps.Keys(shares)) {
 		s := shares[friend]
@@ -36,8 +37,8 @@ func ifFriendsMatch(ctx huma.Context, next func(huma.Context)) {
 }
 
 func requireETag(ctx context.Context, tags []string) context.Context {
-	return fence.Require(ctx, func(friends map[presence.PublicID]*presence.Friendship) bool {
-		shares := make(map[presence.PublicID]presence.Share, len(friends))
+	return fence.Require(ctx, func(friends map[presence.PublicID]*model.Friendship) bool {
+		shares := make(map[presence.PublicID]model.Share, len(friends))
 		for id, f := range friends {
 			shares[id] = f.Mine
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -19,7 +20,7 @@ type reportTime struct {
 // recordApp is record for tracking apps, whose heartbeats have no position or repeat the last
 // one. Either becomes the device's last fix with Rests set, which also brings back a user
 // whose actor has ended; history ignores the duplicate. said is when the app made the report.
-func (p *publicAPI) recordApp(ctx context.Context, b *presence.Batch, said reportTime) error {
+func (p *publicAPI) recordApp(ctx context.Context, b *model.Batch, said reportTime) error {
 	c := callerOf(ctx)
 	b.Device = c.device(b.Device)
 	if len(b.Fixes) == 0 {
@@ -27,7 +28,7 @@ func (p *publicAPI) recordApp(ctx context.Context, b *presence.Batch, said repor
 	}
 	fix := &b.Fixes[0]
 	guessed := said.undatedPing // the time of the heartbeat is only that of its arrival
-	oneTime := !slices.ContainsFunc(b.Fixes, func(f presence.Fix) bool { return f.TS != fix.TS })
+	oneTime := !slices.ContainsFunc(b.Fixes, func(f model.Fix) bool { return f.TS != fix.TS })
 	if oneTime && b.Rests < said.at && p.ports.Phones != nil {
 		repeats, err := p.ports.Phones.Repeats(ctx, c.id, b.Device, fix)
 		if err != nil {
@@ -44,7 +45,7 @@ func (p *publicAPI) recordApp(ctx context.Context, b *presence.Batch, said repor
 }
 
 // recordGuessedRest records a fix that the app has not clearly said to be its present position.
-func (p *publicAPI) recordGuessedRest(ctx context.Context, b *presence.Batch) error {
+func (p *publicAPI) recordGuessedRest(ctx context.Context, b *model.Batch) error {
 	if p.ports.Phones != nil {
 		latest, err := p.ports.Phones.DateHeartbeat(ctx, callerOf(ctx).id, &b.Fixes[0])
 		if err != nil {
@@ -56,7 +57,7 @@ func (p *publicAPI) recordGuessedRest(ctx context.Context, b *presence.Batch) er
 }
 
 // recordRest handles a report without fixes.
-func (p *publicAPI) recordRest(ctx context.Context, b *presence.Batch) error {
+func (p *publicAPI) recordRest(ctx context.Context, b *model.Batch) error {
 	if b.Rests == 0 {
 		return nil
 	}
@@ -64,7 +65,7 @@ func (p *publicAPI) recordRest(ctx context.Context, b *presence.Batch) error {
 	if p.ports.Phones != nil {
 		switch last, err := p.ports.Phones.LastFix(ctx, user, b.Device); {
 		case err == nil:
-			b.Fixes = []presence.Fix{last}
+			b.Fixes = []model.Fix{last}
 			return p.recordGuessedRest(ctx, b)
 		case !errors.Is(err, ports.ErrNotFound):
 			return p.fail(err)
@@ -84,7 +85,7 @@ func (p *publicAPI) recordRest(ctx context.Context, b *presence.Batch) error {
 func (p *publicAPI) millis() presence.Millis { return presence.Millis(p.cfg.Now().UnixMilli()) }
 
 // device returns the device that a report belongs to. A key cannot pose as another device.
-func (c *caller) device(named presence.DeviceID) presence.DeviceID {
+func (c *caller) device(named model.DeviceID) model.DeviceID {
 	if c.isApp() {
 		return c.key.Device
 	}

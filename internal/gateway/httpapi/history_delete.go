@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -72,9 +73,9 @@ func (p *publicAPI) withoutBody(ctx huma.Context, next func(huma.Context)) {
 }
 
 func (p *publicAPI) deleteSelected(ctx context.Context, user presence.PublicID, in *DeletionParams) error {
-	device := presence.DeviceID(in.Device)
+	device := model.DeviceID(in.Device)
 	switch {
-	case device != "" && presence.DeviceCalled(in.Device) != device:
+	case device != "" && model.DeviceCalled(in.Device) != device:
 		return edge.BadField("device", "device is not a device id; copy it from the history")
 	case device != "" && in.From == "" && in.To == "" && in.TZ == "":
 		return p.deleteHistory(ctx, user, device, math.MinInt64, math.MaxInt64)
@@ -91,7 +92,7 @@ func (p *publicAPI) deleteSelected(ctx context.Context, user presence.PublicID, 
 }
 
 // deleteHistory deletes the fixes of all devices if device is "".
-func (p *publicAPI) deleteHistory(ctx context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis) error {
+func (p *publicAPI) deleteHistory(ctx context.Context, user presence.PublicID, device model.DeviceID, from, to presence.Millis) error {
 	if device == "" {
 		return p.failIf(p.ports.Histories.DeleteHistory(ctx, user, from, to))
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -28,7 +29,7 @@ func (n *fakeNode) DeleteHistory(_ context.Context, user presence.PublicID, from
 	return n.failure
 }
 
-func (n *fakeNode) DeleteDeviceHistory(_ context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis) error {
+func (n *fakeNode) DeleteDeviceHistory(_ context.Context, user presence.PublicID, device model.DeviceID, from, to presence.Millis) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	id := n.ids[user]
@@ -39,7 +40,7 @@ func (n *fakeNode) DeleteDeviceHistory(_ context.Context, user presence.PublicID
 func TestDeleteHistoryOfOneDevice(t *testing.T) {
 	b := newBench(t, nil)
 	for who, path := range map[string]string{"ann": "/v1/history", "operator": "/v1/users/ann/history"} {
-		for query, want := range map[string][]presence.DeviceID{
+		for query, want := range map[string][]model.DeviceID{
 			"device=import:a%20b&from=0&to=2100-01-01":      {"phone"},
 			"%64evice=phone&from=0&to=2100-01-01":           {"import:a b", "import:a b"},
 			"device=import:a+b":                             {"phone"},
@@ -50,7 +51,7 @@ func TestDeleteHistoryOfOneDevice(t *testing.T) {
 			rows[0].Device, rows[1].Device, rows[2].Device = "phone", "import:a b", "import:a b"
 			b.history[b.id("ann")] = rows
 			require.Equal(t, 204, b.call(who, "DELETE", path+"?"+query, "").Code, query)
-			var left []presence.DeviceID
+			var left []model.DeviceID
 			for _, r := range b.history[b.id("ann")] {
 				left = append(left, r.Device)
 			}
@@ -121,8 +122,8 @@ type annsKeys struct {
 	id presence.UserID
 }
 
-func (k annsKeys) Check(_ context.Context, key string) (presence.DeviceKey, error) {
-	return presence.DeviceKey{User: k.id, Public: "ann", Browser: key == presence.BrowserKeyPrefix}, nil
+func (k annsKeys) Check(_ context.Context, key string) (model.DeviceKey, error) {
+	return model.DeviceKey{User: k.id, Public: "ann", Browser: key == model.BrowserKeyPrefix}, nil
 }
 
 func (annsKeys) Watch(string, func()) func() { return func() {} }
@@ -134,8 +135,8 @@ func TestDeleteHistoryRefusesAppKeys(t *testing.T) {
 	withKey := func(key string) *httptest.ResponseRecorder {
 		return b.call("", "DELETE", "/v1/history?from=0&to=2100-01-01", "", "Authorization", "Bearer "+key)
 	}
-	edgetest.Problem(t, withKey(presence.AppKeyPrefix), 403, "forbidden")
+	edgetest.Problem(t, withKey(model.AppKeyPrefix), 403, "forbidden")
 	require.Len(t, b.history[b.id("ann")], 2)
-	require.Equal(t, 204, withKey(presence.BrowserKeyPrefix).Code)
+	require.Equal(t, 204, withKey(model.BrowserKeyPrefix).Code)
 	require.Empty(t, b.history[b.id("ann")])
 }

@@ -15,12 +15,13 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // fullRow has everything in it, bareRow with as little as there can be.
 func fullRow(t testing.TB) ports.HistoryRow {
-	return ports.HistoryRow{Device: "=cmd|'/c calc'!A1", Fix: presence.Fix{
+	return ports.HistoryRow{Device: "=cmd|'/c calc'!A1", Fix: model.Fix{
 		At: point(t, -33.8568, 151.2153), Seq: 7, TS: 1_799_999_990_123, Sent: 1_800_000_090_000,
 		Accuracy: 12.5, Altitude: -3, Speed: 1.25, Heading: 359.9, Battery: 0.5, Mock: true,
 	}}
@@ -28,7 +29,7 @@ func fullRow(t testing.TB) ports.HistoryRow {
 
 func bareRow(t testing.TB) ports.HistoryRow {
 	u := presence.Unset()
-	return ports.HistoryRow{Device: `a"<&>',b`, Fix: presence.Fix{
+	return ports.HistoryRow{Device: `a"<&>',b`, Fix: model.Fix{
 		At: point(t, 0.0000001, -180), Seq: 8, TS: 1_799_999_991_000, Accuracy: u, Altitude: u, Speed: u, Heading: u, Battery: u,
 	}}
 }
@@ -236,7 +237,7 @@ func FuzzExports(f *testing.F) {
 	f.Add("=1\x00\r\n\"", int32(0), int32(1), float32(-1e30), uint64(1)<<63)
 	f.Fuzz(func(t *testing.T, device string, lat, lng int32, measured float32, seq uint64) {
 		row := bareRow(t)
-		row.Device, row.Fix.At.Lat, row.Fix.At.Lng, row.Fix.Seq = presence.DeviceID(device), lat, lng, seq
+		row.Device, row.Fix.At.Lat, row.Fix.At.Lng, row.Fix.Seq = model.DeviceID(device), lat, lng, seq
 		if measured-measured == 0 { // the wire lets no other into history
 			row.Fix.Accuracy, row.Fix.Altitude = measured, measured
 		}

@@ -12,8 +12,8 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/apps"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const intakePath = "/in/{key}"
@@ -80,7 +80,7 @@ func (p *publicAPI) allowTrailingSlash(method, path string) {
 // asApp admits requests with an app key in the path. Other credentials are too powerful for a URL.
 func (p *publicAPI) asApp(ctx huma.Context, next func(huma.Context)) {
 	key := ctx.Param("key")
-	if !strings.HasPrefix(key, presence.AppKeyPrefix) {
+	if !strings.HasPrefix(key, model.AppKeyPrefix) {
 		p.refuse(ctx, unauthorized(invalidToken, "the path must end with an app key; create one on the map page or with kith device add"))
 		return
 	}
@@ -106,7 +106,7 @@ func (p *publicAPI) intake(ctx context.Context, in *intakeInput) (*rawOutput, er
 	if callerOf(ctx).homeless {
 		err = edge.Unavailable("the SOS has started, but the position was not stored; retry the request")
 	} else {
-		err = p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests, Power: report.Power}, reportTime{at: now, undatedPing: report.RestAssumed})
+		err = p.recordApp(ctx, &model.Batch{Fixes: report.Fixes, Rests: report.Rests, Power: report.Power}, reportTime{at: now, undatedPing: report.RestAssumed})
 	}
 	if report.SOS { // even if the position was not stored, because not every app retries
 		err = cmp.Or(p.startAppSOS(ctx, &report), err)

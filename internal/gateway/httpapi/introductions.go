@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -92,7 +93,7 @@ func parseIntroduced(names []string) (users []presence.PublicID, err error) {
 
 // introducedBy returns the people that an invite introduces. Preview must have accepted the invite,
 // because only it bounds the lookups that anyone can cause.
-func (p *publicAPI) introducedBy(ctx context.Context, invite string) ([]presence.Person, error) {
+func (p *publicAPI) introducedBy(ctx context.Context, invite string) ([]model.Person, error) {
 	if p.ports.OwnInvites == nil {
 		return nil, nil
 	}
@@ -100,7 +101,7 @@ func (p *publicAPI) introducedBy(ctx context.Context, invite string) ([]presence
 }
 
 // answerIntroductions sends the requests of a user who has redeemed an invite. If ticked is nil, they go to all.
-func (p *publicAPI) answerIntroductions(ctx context.Context, user presence.UserID, introduced []presence.Person, ticked []string) {
+func (p *publicAPI) answerIntroductions(ctx context.Context, user presence.UserID, introduced []model.Person, ticked []string) {
 	var ask, dismiss []presence.PublicID
 	for _, person := range introduced {
 		if ticked == nil || slices.Contains(ticked, string(person.User)) {

@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/apps"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -82,7 +83,7 @@ func (p *publicAPI) inviteUser(ctx context.Context, in *inviteUserInput) (*struc
 		return nil, problem
 	}
 	if asked.Pools != nil {
-		if err := p.ports.Pools.SetPools(ctx, user, presence.NewPools(*asked.Pools)); err != nil {
+		if err := p.ports.Pools.SetPools(ctx, user, model.NewPools(*asked.Pools)); err != nil {
 			return nil, p.fail(err)
 		}
 	}
@@ -104,7 +105,7 @@ func (p *publicAPI) checkPools(pools *[]string) *edge.Problem {
 		return p.fail(ports.ErrNoStrangers)
 	}
 	for i, pool := range *pools {
-		if !presence.ValidPool(pool) {
+		if !model.ValidPool(pool) {
 			return edge.BadField(fmt.Sprintf("pools[%d]", i), "the name of a pool must be a single line of 1 to 64 characters")
 		}
 	}
@@ -112,8 +113,8 @@ func (p *publicAPI) checkPools(pools *[]string) *edge.Problem {
 }
 
 // enroll creates the users and friendships of an invite. It can be repeated after a failure.
-func (p *publicAPI) enroll(ctx context.Context, link *SignInLinkBody, card presence.CardChange, friends []presence.PublicID) *edge.Problem {
-	put := func(ctx context.Context, user presence.PublicID, card presence.CardChange) error {
+func (p *publicAPI) enroll(ctx context.Context, link *SignInLinkBody, card model.CardChange, friends []presence.PublicID) *edge.Problem {
+	put := func(ctx context.Context, user presence.PublicID, card model.CardChange) error {
 		if err := p.noteSimilar(ctx, link, user); err != nil {
 			return err
 		}
@@ -130,7 +131,7 @@ func (p *publicAPI) enroll(ctx context.Context, link *SignInLinkBody, card prese
 		return p.fail(err)
 	}
 	for _, friend := range friends {
-		err := put(ending.SkipErased(ctx), friend, presence.CardChange{})
+		err := put(ending.SkipErased(ctx), friend, model.CardChange{})
 		if err == nil && friend != link.User {
 			err = p.ports.Operator.SetFriends(ctx, link.User, friend, true)
 		}

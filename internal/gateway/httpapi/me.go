@@ -8,6 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -58,10 +59,10 @@ type PersonBody struct {
 
 // MyDeviceBody is a device of the caller.
 type MyDeviceBody struct {
-	Device    presence.DeviceID `json:"device" example:"phone"`
-	Connected bool              `json:"connected"`
-	LastSeen  presence.Millis   `json:"last_seen,omitempty" doc:"Unix milliseconds of its newest fix; absent = none"`
-	Dropped   *DroppedBody      `json:"dropped,omitempty"`
+	Device    model.DeviceID  `json:"device" example:"phone"`
+	Connected bool            `json:"connected"`
+	LastSeen  presence.Millis `json:"last_seen,omitempty" doc:"Unix milliseconds of its newest fix; absent = none"`
+	Dropped   *DroppedBody    `json:"dropped,omitempty"`
 }
 
 func (p *publicAPI) registerMe() {
@@ -91,7 +92,7 @@ func (p *publicAPI) changeMe(ctx context.Context, in *struct{ Body MeChangeBody 
 		return nil, err
 	}
 	if on := in.Body.ShareArrivals; on != nil { // first, because the limit on renames must not delay turning it off
-		if err := p.shareArrivals(ctx, *on); err != nil || change == (presence.CardChange{}) {
+		if err := p.shareArrivals(ctx, *on); err != nil || change == (model.CardChange{}) {
 			return nil, err
 		}
 	}
@@ -139,7 +140,7 @@ func (p *publicAPI) me(ctx context.Context, in *meInput) (*struct{ Body MeBody }
 	return &struct{ Body MeBody }{body}, nil
 }
 
-func persons(all []presence.Person) []PersonBody {
+func persons(all []model.Person) []PersonBody {
 	out := make([]PersonBody, len(all))
 	for i, p := range all {
 		out[i] = PersonBody{User: p.User, CardBody: CardBody(p.Card), Via: p.Via}

@@ -8,12 +8,13 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // OfferBody is a place that a friend has offered.
 type OfferBody struct {
-	ID     presence.PlaceID  `json:"id" doc:"Of the offer, and of my place if I accept it"`
+	ID     model.PlaceID     `json:"id" doc:"Of the offer, and of my place if I accept it"`
 	From   presence.PublicID `json:"from" example:"anna"`
 	Name   string            `json:"name" example:"School"`
 	Lat    float64           `json:"lat" doc:"Degrees"`
@@ -81,7 +82,7 @@ func (p *publicAPI) declineOffer(ctx context.Context, in *PlacePath) (*struct{},
 }
 
 func (p *publicAPI) listOffers(ctx context.Context) (list []OfferBody, err error) {
-	var all []presence.PlaceOffer
+	var all []model.PlaceOffer
 	if p.ports.Places != nil {
 		all, err = p.ports.Places.Offers(ctx, callerOf(ctx).id)
 	}

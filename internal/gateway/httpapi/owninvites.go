@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/apps"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -33,7 +34,7 @@ type OwnInviteBody struct {
 
 // RevokedBody lists the keys that a call has revoked.
 type RevokedBody struct {
-	Revoked []presence.DeviceID `json:"revoked" doc:"Their device names"`
+	Revoked []model.DeviceID `json:"revoked" doc:"Their device names"`
 }
 
 // AllDevices keeps a request whose device name is missing from revoking every key.
@@ -149,5 +150,5 @@ func (p *publicAPI) revokeAll(ctx context.Context, asked AllDevices, user presen
 	if err != nil {
 		return nil, p.failKeys(err)
 	}
-	return &revokedOutput{RevokedBody{append([]presence.DeviceID{}, revoked...)}}, nil
+	return &revokedOutput{RevokedBody{append([]model.DeviceID{}, revoked...)}}, nil
 }

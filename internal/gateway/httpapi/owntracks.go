@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/apps"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -50,7 +51,7 @@ var trackerTypes = map[string]bool{
 
 // trackerReport is a decoded OwnTracks message.
 type trackerReport struct {
-	presence.Batch
+	model.Batch
 	said       reportTime
 	speedUnit  float64  // converts vel to m/s; 0 = it is not known
 	overland   bool     // its time counts from 2001, as in Overland's OwnTracks mode
@@ -75,7 +76,7 @@ func trackerFix(body []byte, agent string, now presence.Millis) (*trackerReport,
 	}
 	addTrackerAliases(message)
 	r := &trackerReport{said: reportTime{at: now}, speedUnit: trackerSpeedUnit(message, agent), slot: crossedSlot(message)}
-	r.Device = presence.DeviceCalled(topicDevice(jsonText(message["topic"])))
+	r.Device = model.DeviceCalled(topicDevice(jsonText(message["topic"])))
 	switch kind := jsonText(message["_type"]); {
 	case kind == "encrypted":
 		return r, wire.NewError(wire.BadField, "_type", "Encrypted messages cannot be read; remove the encryption key from the app.")
@@ -107,7 +108,7 @@ func (r *trackerReport) read(message map[string]jsontext.Value, now presence.Mil
 	}
 	if level, there, ok := jsonNumber(message["batt"]); there && ok && level >= 0 && level <= 100 {
 		status := apps.Text(message["bs"]) // 2 is charging and 3 full; GPSLogger's recipe has a boolean
-		r.Power = presence.Power{Level: float32(level / 100), Known: true, Charging: status == "2" || status == "3" || status == "true"}
+		r.Power = model.Power{Level: float32(level / 100), Known: true, Charging: status == "2" || status == "3" || status == "true"}
 	}
 	if created, _, refused := apps.Time(apps.Text(message["created_at"]), now); refused == nil {
 		r.said = reportTime{at: min(presence.Millis(created), now), stated: true}
@@ -128,30 +129,30 @@ func (r *trackerReport) read(message map[string]jsontext.Value, now presence.Mil
 		r.Rests = max(trackerRests(message, &fix, now), min(fix.TS, now))
 		return apps.ErrZeroZero
 	}
-	r.Fixes, r.Rests = []presence.Fix{fix}, trackerRests(message, &fix, now)
+	r.Fixes, r.Rests = []model.Fix{fix}, trackerRests(message, &fix, now)
 	r.said.undatedPing = r.Rests != 0 && !r.said.stated
 	return nil
 }
 
 // trackerRegion returns what a message says of the app's own regions.
-func trackerRegion(message map[string]jsontext.Value) presence.Region {
+func trackerRegion(message map[string]jsontext.Value) model.Region {
 	var regions []jsontext.Value
 	_ = json.Unmarshal(message["inregions"], &regions, jsontext.AllowInvalidUTF8(true))
 	switch event := jsonText(message["event"]); {
 	case event != "" && jsonText(message["t"]) == "l": // the Android app derives it from this one fix, which may be a stray
-		return presence.NoRegion
+		return model.NoRegion
 	case event == "enter", len(regions) > 0:
-		return presence.InRegion
+		return model.InRegion
 	case event == "leave" && jsonText(message["t"]) != "b": // a beacon may cover a single room
-		return presence.LeftRegion
+		return model.LeftRegion
 	}
-	return presence.NoRegion
+	return model.NoRegion
 }
 
 // trackerRests is when the app said that the phone still is where fix says: of a
 // phone at rest comes a ping with the last known position, however old. 0 = fix is
 // new itself.
-func trackerRests(message map[string]jsontext.Value, fix *presence.Fix, now presence.Millis) presence.Millis {
+func trackerRests(message map[string]jsontext.Value, fix *model.Fix, now presence.Millis) presence.Millis {
 	ping := jsonText(message["t"]) == "p"
 	created, _, _ := jsonNumber(message["created_at"])
 	if !(created > 0 && created <= maxTST) { // older apps do not say
@@ -281,9 +282,9 @@ func (d degree) MarshalJSON() ([]byte, error) { return []byte(degrees(float64(d)
 // trackerAnswer is the view for an OwnTracks app: a location and a card for each
 // friend who has a card. Transitions come first, so that the locations decide where and
 // when the app last saw each friend.
-func trackerAnswer(near []presence.Near, cards map[presence.PublicID]trackerCard, transitions ...presence.PlaceTransition) []any {
+func trackerAnswer(near []model.Near, cards map[presence.PublicID]trackerCard, transitions ...model.PlaceTransition) []any {
 	near = slices.Clone(near)
-	slices.SortFunc(near, func(a, b presence.Near) int {
+	slices.SortFunc(near, func(a, b model.Near) int {
 		return strings.Compare(string(a.Position.User), string(b.Position.User))
 	})
 	list := append(make([]any, 0, 2*len(near)), trackerTransitions(transitions, near, cards)...)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -19,7 +20,7 @@ type TrackerIDs interface {
 
 // trackerCards returns the cards of the friends near. A friend whose new tid was taken by
 // a concurrent request has none until the next request.
-func (p *publicAPI) trackerCards(ctx context.Context, near []presence.Near) (map[presence.PublicID]trackerCard, error) {
+func (p *publicAPI) trackerCards(ctx context.Context, near []model.Near) (map[presence.PublicID]trackerCard, error) {
 	cards := make(map[presence.PublicID]trackerCard, len(near))
 	if len(near) == 0 {
 		return cards, nil

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/appregion"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -53,8 +54,8 @@ type sentRegions struct {
 
 // regionSlot holds one region. The zero value is a free slot.
 type regionSlot struct {
-	Place presence.PlaceID `json:"place"`
-	Sum   uint32           `json:"sum"` // of the name and the circle
+	Place model.PlaceID `json:"place"`
+	Sum   uint32        `json:"sum"` // of the name and the circle
 }
 
 type trackerWaypoint struct {
@@ -72,11 +73,11 @@ type trackerWaypoint struct {
 var regionNames = strings.NewReplacer(":", "：", "|", "｜", "+", "＋")
 
 // regionName is unique, also among the user's own regions, because iOS monitors only one region of each name.
-func regionName(place *presence.OwnPlace, slot int) string {
+func regionName(place *model.OwnPlace, slot int) string {
 	return fmt.Sprintf("%s (Kith %d)", regionNames.Replace(place.Name), slot+1)
 }
 
-func namesCollide(places []presence.OwnPlace) bool {
+func namesCollide(places []model.OwnPlace) bool {
 	names := map[string]bool{}
 	for i := range places {
 		names[places[i].Name] = true
@@ -85,24 +86,24 @@ func namesCollide(places []presence.OwnPlace) bool {
 }
 
 // missedBy reports whether a location is certainly inside a region that was sent, but does not list it.
-func (s *sentRegions) missedBy(r *trackerReport, places []presence.OwnPlace) bool {
-	return !r.transition && len(r.Fixes) > 0 && slices.ContainsFunc(places, func(p presence.OwnPlace) bool {
+func (s *sentRegions) missedBy(r *trackerReport, places []model.OwnPlace) bool {
+	return !r.transition && len(r.Fixes) > 0 && slices.ContainsFunc(places, func(p model.OwnPlace) bool {
 		slot, margin := slices.Index(s.Slots, slotOf(&p)), p.Radius-float32(geo.Distance(r.Fixes[0].At, p.At))
 		return slot >= 0 && margin > 0 && !(r.Fixes[0].Accuracy > margin) && !slices.Contains(r.regions, regionName(&p, slot))
 	})
 }
 
-func slotOf(place *presence.OwnPlace) regionSlot {
+func slotOf(place *model.OwnPlace) regionSlot {
 	return regionSlot{place.ID, crc32.ChecksumIEEE(fmt.Append(nil, place.Name, place.At.Lat, place.At.Lng, place.Radius))}
 }
 
 // nearest returns the limit places whose edges are nearest to a report. Of equally near places, and
 // for a report without a position, it prefers those that have a region.
-func (s *sentRegions) nearest(places []presence.OwnPlace, r *trackerReport, limit int) []presence.OwnPlace {
+func (s *sentRegions) nearest(places []model.OwnPlace, r *trackerReport, limit int) []model.OwnPlace {
 	if len(places) <= limit {
 		return places
 	}
-	cost := func(place *presence.OwnPlace) float64 {
+	cost := func(place *model.OwnPlace) float64 {
 		metres := 1.0 // above 0, so that regionKept breaks ties
 		if len(r.Fixes) > 0 {
 			metres += max(0, geo.Distance(r.Fixes[0].At, place.At)-float64(place.Radius))
@@ -112,13 +113,13 @@ func (s *sentRegions) nearest(places []presence.OwnPlace, r *trackerReport, limi
 		}
 		return metres
 	}
-	byCost := func(a, b presence.OwnPlace) int { return cmp.Compare(cost(&a), cost(&b)) }
+	byCost := func(a, b model.OwnPlace) int { return cmp.Compare(cost(&a), cost(&b)) }
 	return slices.SortedStableFunc(slices.Values(places), byCost)[:limit]
 }
 
 // update gives each place a slot, frees the other slots, and returns those that have changed. With renew,
 // these include all that are in use.
-func (s *sentRegions) update(places []presence.OwnPlace, renew bool) (changed []int) {
+func (s *sentRegions) update(places []model.OwnPlace, renew bool) (changed []int) {
 	before := slices.Clone(s.Slots)
 	var added []regionSlot
 	clear(s.Slots)
@@ -146,13 +147,13 @@ func (s *sentRegions) update(places []presence.OwnPlace, renew bool) (changed []
 }
 
 // command returns the message that sets the regions of s.Last.
-func (s *sentRegions) command(places []presence.OwnPlace, android bool) any {
+func (s *sentRegions) command(places []model.OwnPlace, android bool) any {
 	all := make([]trackerWaypoint, len(s.Last))
 	for i, slot := range s.Last {
 		w := trackerWaypoint{Type: "waypoint", TST: regionEpoch + int64(slot), RID: fmt.Sprint(regionPrefix, slot), Desc: "Deleted place"}
 		// Invalid coordinates delete a region. Recent Android versions ignore them, so there the
 		// region gets the radius 0, which turns it off.
-		if at := slices.IndexFunc(places, func(p presence.OwnPlace) bool { return p.ID == s.Slots[slot].Place }); at >= 0 {
+		if at := slices.IndexFunc(places, func(p model.OwnPlace) bool { return p.ID == s.Slots[slot].Place }); at >= 0 {
 			lat, lng := places[at].At.Degrees()
 			w.Desc, w.Lat, w.Lon, w.Rad = regionName(&places[at], slot), degree(lat), degree(lng), int(math.Round(float64(places[at].Radius)))
 		} else if !android {
@@ -165,7 +166,7 @@ func (s *sentRegions) command(places []presence.OwnPlace, android bool) any {
 
 // crossedSlot returns the slot of the region that a transition names, or a negative number.
 func crossedSlot(message map[string]jsontext.Value) int {
-	if event := jsonText(message["event"]); event != "enter" && (event != "leave" || trackerRegion(message) != presence.LeftRegion) {
+	if event := jsonText(message["event"]); event != "enter" && (event != "leave" || trackerRegion(message) != model.LeftRegion) {
 		return -1
 	}
 	if number, ok := strings.CutPrefix(jsonText(message["rid"]), regionPrefix); ok {
@@ -173,7 +174,7 @@ func crossedSlot(message map[string]jsontext.Value) int {
 			return slot
 		}
 	}
-	if tst, _, _ := jsonNumber(message["wtst"]); tst >= regionEpoch && tst < regionEpoch+presence.MaxGeofences {
+	if tst, _, _ := jsonNumber(message["wtst"]); tst >= regionEpoch && tst < regionEpoch+model.MaxGeofences {
 		return int(tst - regionEpoch)
 	}
 	return -1
@@ -183,7 +184,7 @@ func crossedSlot(message map[string]jsontext.Value) int {
 // since it was sent. After a failure, the region counts as one of the user's own.
 func (p *publicAPI) namePlace(ctx context.Context, r *trackerReport) {
 	port := p.ports.Places
-	if port == nil || r.slot < 0 || r.Region == presence.NoRegion {
+	if port == nil || r.slot < 0 || r.Region == model.NoRegion {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, regionLookup)
@@ -194,7 +195,7 @@ func (p *publicAPI) namePlace(ctx context.Context, r *trackerReport) {
 	if err != nil || json.Unmarshal([]byte(state), &sent) != nil || r.slot >= len(sent.Slots) {
 		return
 	}
-	if slot := sent.Slots[r.slot]; slices.ContainsFunc(places, func(place presence.OwnPlace) bool { return slotOf(&place) == slot }) {
+	if slot := sent.Slots[r.slot]; slices.ContainsFunc(places, func(place model.OwnPlace) bool { return slotOf(&place) == slot }) {
 		r.Region = appregion.Join(r.Region, slot.Place, places)
 	}
 }
@@ -216,7 +217,7 @@ func (p *publicAPI) regionCommand(ctx context.Context, r *trackerReport, report 
 	_ = json.Unmarshal([]byte(state), &sent) // a new device has no state
 	limit, renew := iosRegions, r.manual || !sent.Numbered && namesCollide(places) || now-renewed >= regionsRenewal || c.key != nil && c.key.Created > renewed
 	if android {
-		limit = presence.MaxGeofences
+		limit = model.MaxGeofences
 	}
 	if now-sent.Retried >= regionsRetry && sent.missedBy(r, places) {
 		renew, sent.Retried = true, now

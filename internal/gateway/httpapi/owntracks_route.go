@@ -13,6 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/apps"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -62,7 +63,7 @@ func (p *publicAPI) ownTracks(ctx context.Context, in *trackerInput) (*rawOutput
 		return nil, err
 	}
 	if in.Device != "" {
-		report.Device = presence.DeviceCalled(in.Device)
+		report.Device = model.DeviceCalled(in.Device)
 	}
 	p.namePlace(ctx, report)
 	if err := p.recordApp(ctx, &report.Batch, report.said); err != nil {
@@ -100,10 +101,10 @@ func (p *publicAPI) trackerFriends(ctx context.Context, r *trackerReport, report
 		return nil, edge.Unavailable("the position was stored, but the friends could not be loaded; retry the request")
 	}
 	for _, g := range guests { // guests have no stored tid, but their ids are random
-		near = append(near, presence.Near{Position: g.Position})
+		near = append(near, model.Near{Position: g.Position})
 		cards[g.User] = trackerCard{Type: "card", TID: strings.TrimPrefix(string(g.User), presence.GuestPrefix), Name: cmp.Or(g.Name, string(g.User))}
 	}
-	var transitions []presence.PlaceTransition
+	var transitions []model.PlaceTransition
 	if !android {
 		transitions = p.takeTransitions(ctx, r.Device)
 	}
@@ -122,7 +123,7 @@ type RoomPeers interface {
 
 // withRoomPeers adds the users in the caller's rooms to near, each with the newest position, and
 // returns the guests. After a failure the app keeps their markers until its next report.
-func (p *publicAPI) withRoomPeers(ctx context.Context, near []presence.Near) (_ []presence.Near, guests []presence.RoomPeer) {
+func (p *publicAPI) withRoomPeers(ctx context.Context, near []model.Near) (_ []model.Near, guests []presence.RoomPeer) {
 	if p.ports.RoomPeers == nil {
 		return near, nil
 	}
@@ -140,7 +141,7 @@ func (p *publicAPI) withRoomPeers(ctx context.Context, near []presence.Near) (_ 
 		case peer.User.Guest():
 			guests = append(guests, peer)
 		case !listed:
-			index[peer.User], near = len(near), append(near, presence.Near{Position: peer.Position})
+			index[peer.User], near = len(near), append(near, model.Near{Position: peer.Position})
 		case peer.Position.TS > near[i].Position.TS:
 			near[i].Position = peer.Position
 		}

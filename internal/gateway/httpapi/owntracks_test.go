@@ -17,6 +17,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -183,7 +184,7 @@ func TestOwnTracksOddNamesCostNoPosition(t *testing.T) {
 
 // TestOwnTracksPings: owntracks/android#1928. A ping has the last known position.
 func TestOwnTracksPings(t *testing.T) {
-	for members, want := range map[string]presence.Batch{
+	for members, want := range map[string]model.Batch{
 		`"tst":1799990000,"t":"p","created_at":1799999990`: {Rests: 1_799_999_990_000, Every: trackerEvery},
 		`"tst":1799990000,"t":"p"`:                         {Rests: edgetest.TrackerNow, Every: trackerEvery},
 		`"tst":1799990000,"t":"u","created_at":1799999990`: {Rests: 1_799_999_990_000, Every: trackerEvery},
@@ -194,7 +195,7 @@ func TestOwnTracksPings(t *testing.T) {
 	} {
 		b, err := trackerFix([]byte(`{"_type":"location","lat":1,"lon":2,`+members+`}`), "", edgetest.TrackerNow)
 		require.NoError(t, err)
-		require.Equal(t, want, presence.Batch{Rests: b.Rests, Every: b.Every}, members)
+		require.Equal(t, want, model.Batch{Rests: b.Rests, Every: b.Every}, members)
 	}
 }
 
@@ -265,7 +266,7 @@ func TestOwnTracksWithoutTimeIsNow(t *testing.T) {
 func TestOwnTracksAnswersWithFriends(t *testing.T) {
 	b := newBench(t, nil)
 	u := presence.Unset()
-	b.near[b.id("ann")] = []presence.Near{
+	b.near[b.id("ann")] = []model.Near{
 		{Position: &presence.Position{User: "bob", At: point(t, 51.6, -0.0000001), TS: 1_799_999_980_999, Accuracy: 12.4, Speed: 10, Heading: 90, Battery: 0.455}},
 		{Position: &presence.Position{User: "a", At: point(t, 1, 2), TS: 1_799_999_981_000, Accuracy: u, Speed: u, Heading: u, Battery: u}},
 		{Position: &presence.Position{User: "cy", At: point(t, 3, 4), TS: 1_799_999_700_000, Accuracy: u, Speed: u, Heading: u, Battery: u, Precision: presence.Area}},
@@ -325,21 +326,21 @@ func FuzzOwnTracks(f *testing.F) {
 		require.GreaterOrEqual(t, b.Rests, presence.Millis(0))
 		require.LessOrEqual(t, fix.TS, edgetest.TrackerNow+60_000)
 		require.Positive(t, fix.Seq)
-		_, err = presence.ParseDeviceID(string(b.Device))
+		_, err = model.ParseDeviceID(string(b.Device))
 		require.NoError(t, err)
-		require.True(t, json.Valid(mustJSON(trackerAnswer([]presence.Near{{Position: &presence.Position{User: "bob", At: fix.At, Accuracy: fix.Accuracy, Speed: fix.Speed, Heading: fix.Heading, Battery: fix.Battery}}}, map[presence.PublicID]trackerCard{"bob": {TID: "ob"}}))))
+		require.True(t, json.Valid(mustJSON(trackerAnswer([]model.Near{{Position: &presence.Position{User: "bob", At: fix.At, Accuracy: fix.Accuracy, Speed: fix.Speed, Heading: fix.Heading, Battery: fix.Battery}}}, map[presence.PublicID]trackerCard{"bob": {TID: "ob"}}))))
 	})
 }
 
 func TestOwnTracksRegions(t *testing.T) {
-	for members, want := range map[string]presence.Region{
-		`"_type":"transition","event":"leave","t":"c"`: presence.LeftRegion,
-		`"_type":"transition","event":"enter","t":"b"`: presence.InRegion,
-		`"_type":"transition","event":"leave","t":"l"`: presence.NoRegion,
-		`"_type":"transition","event":"enter","t":"l"`: presence.NoRegion,
-		`"_type":"transition","event":"leave","t":"b"`: presence.NoRegion,
+	for members, want := range map[string]model.Region{
+		`"_type":"transition","event":"leave","t":"c"`: model.LeftRegion,
+		`"_type":"transition","event":"enter","t":"b"`: model.InRegion,
+		`"_type":"transition","event":"leave","t":"l"`: model.NoRegion,
+		`"_type":"transition","event":"enter","t":"l"`: model.NoRegion,
+		`"_type":"transition","event":"leave","t":"b"`: model.NoRegion,
 
-		`"_type":"transition","event":"leave","t":"c","inregions":["Home"]`: presence.InRegion,
+		`"_type":"transition","event":"leave","t":"c","inregions":["Home"]`: model.InRegion,
 	} {
 		report, err := trackerFix([]byte(`{"lat":1,"lon":2,"tst":1799999990,`+members+`}`), "", 1_800_000_000_000)
 		require.NoError(t, err)

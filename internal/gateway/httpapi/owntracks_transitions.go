@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -26,7 +27,7 @@ type trackerTransition struct {
 
 // takeTransitions returns the transitions that a device has not had. A failure leaves them for
 // its next report.
-func (p *publicAPI) takeTransitions(ctx context.Context, device presence.DeviceID) []presence.PlaceTransition {
+func (p *publicAPI) takeTransitions(ctx context.Context, device model.DeviceID) []model.PlaceTransition {
 	if p.ports.Places == nil {
 		return nil
 	}
@@ -41,10 +42,10 @@ func (p *publicAPI) takeTransitions(ctx context.Context, device presence.DeviceI
 // trackerTransitions returns the messages for transitions. Each follows its friend's card,
 // because the notification may show the name. Friends who are not visible are left out:
 // without a position, the Android app would move their markers to 0, 0.
-func trackerTransitions(all []presence.PlaceTransition, near []presence.Near, cards map[presence.PublicID]trackerCard) (list []any) {
+func trackerTransitions(all []model.PlaceTransition, near []model.Near, cards map[presence.PublicID]trackerCard) (list []any) {
 	for _, t := range all {
 		card, ok := cards[t.User]
-		i := slices.IndexFunc(near, func(n presence.Near) bool { return n.Position.User == t.User })
+		i := slices.IndexFunc(near, func(n model.Near) bool { return n.Position.User == t.User })
 		if !ok || i < 0 {
 			continue
 		}

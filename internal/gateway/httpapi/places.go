@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -24,12 +25,12 @@ type PlacePutBody struct {
 
 // PlaceBody is a place as its owner sees it.
 type PlaceBody struct {
-	ID     presence.PlaceID `json:"id" example:"school"`
-	Name   string           `json:"name" example:"School"`
-	Lat    float64          `json:"lat" doc:"Degrees"`
-	Lng    float64          `json:"lng" doc:"Degrees"`
-	Radius float32          `json:"radius_m" doc:"Metres"`
-	Since  presence.Millis  `json:"since,omitempty" doc:"When I arrived, in Unix milliseconds; absent if I am not there"`
+	ID     model.PlaceID   `json:"id" example:"school"`
+	Name   string          `json:"name" example:"School"`
+	Lat    float64         `json:"lat" doc:"Degrees"`
+	Lng    float64         `json:"lng" doc:"Degrees"`
+	Radius float32         `json:"radius_m" doc:"Metres"`
+	Since  presence.Millis `json:"since,omitempty" doc:"When I arrived, in Unix milliseconds; absent if I am not there"`
 }
 
 // PlacesBody lists the caller's places.
@@ -41,7 +42,7 @@ type PlacesBody struct {
 // VisitBody says that a friend is at one of their places.
 type VisitBody struct {
 	User  presence.PublicID `json:"user" example:"bob"`
-	Place presence.PlaceID  `json:"place" example:"school"`
+	Place model.PlaceID     `json:"place" example:"school"`
 	Name  string            `json:"name" example:"School" doc:"The name of the place"`
 	Since presence.Millis   `json:"since,omitempty" doc:"When they arrived, in Unix milliseconds; absent unless I was told of the arrival and they have shared exactly since"`
 }
@@ -87,20 +88,20 @@ func (p *publicAPI) placeResponses() map[string]*huma.Response {
 	return putResponses[PlaceBody](p, "The place was replaced", "The place was created")
 }
 
-func (in *PlacePath) id() (presence.PlaceID, error) {
-	id, err := presence.ParsePlaceID(in.ID)
+func (in *PlacePath) id() (model.PlaceID, error) {
+	id, err := model.ParsePlaceID(in.ID)
 	if err != nil {
 		return "", edge.BadField("id", "id: %v", err)
 	}
 	return id, nil
 }
 
-func (in *placeInput) geofence() (g presence.Geofence, err error) {
+func (in *placeInput) geofence() (g model.Geofence, err error) {
 	if g.ID, err = in.id(); err != nil {
 		return g, err
 	}
 	b := &in.Body
-	switch g.Name, err = presence.ParseName(b.Name); {
+	switch g.Name, err = model.ParseName(b.Name); {
 	case err != nil:
 		return g, edge.BadField("name", "name: %v", err)
 	case g.Name == "":
@@ -109,8 +110,8 @@ func (in *placeInput) geofence() (g presence.Geofence, err error) {
 		return g, missingField("lat")
 	case b.Lng == nil:
 		return g, missingField("lng")
-	case b.Radius < presence.MinGeofenceRadius || b.Radius > presence.MaxGeofenceRadius:
-		return g, edge.BadField("radius_m", "radius_m must be from %d to %d metres", presence.MinGeofenceRadius, presence.MaxGeofenceRadius)
+	case b.Radius < model.MinGeofenceRadius || b.Radius > model.MaxGeofenceRadius:
+		return g, edge.BadField("radius_m", "radius_m must be from %d to %d metres", model.MinGeofenceRadius, model.MaxGeofenceRadius)
 	}
 	g.Radius = float32(b.Radius)
 	if g.At, err = geo.FromDegrees(*b.Lat, *b.Lng); err != nil {
@@ -123,7 +124,7 @@ func (in *placeInput) geofence() (g presence.Geofence, err error) {
 	return g, nil
 }
 
-func placeBody(place presence.OwnPlace) PlaceBody {
+func placeBody(place model.OwnPlace) PlaceBody {
 	lat, lng := place.At.Degrees()
 	return PlaceBody{ID: place.ID, Name: place.Name, Lat: lat, Lng: lng, Radius: place.Radius, Since: place.Since}
 }
@@ -145,7 +146,7 @@ func (p *publicAPI) putPlace(ctx context.Context, user presence.UserID, in *plac
 
 // tooManyPlaces is not 429, since waiting does not help.
 func tooManyPlaces() error {
-	return edge.NewProblem(http.StatusConflict, wire.TooMany, "a user can have at most %d places; delete one first", presence.MaxGeofences)
+	return edge.NewProblem(http.StatusConflict, wire.TooMany, "a user can have at most %d places; delete one first", model.MaxGeofences)
 }
 
 func (p *publicAPI) listPlaces(ctx context.Context, _ *struct{}) (*struct{ Body PlacesBody }, error) {

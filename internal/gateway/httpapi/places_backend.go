@@ -7,6 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -74,7 +75,7 @@ func (p *publicAPI) listUserPlaces(ctx context.Context, in *UserPath) (*struct{ 
 	}
 	body := UserPlacesBody{Places: make([]PlaceBody, len(all))}
 	for i, place := range all {
-		body.Places[i] = placeBody(presence.OwnPlace{Geofence: place.Geofence})
+		body.Places[i] = placeBody(model.OwnPlace{Geofence: place.Geofence})
 	}
 	return &struct{ Body UserPlacesBody }{body}, nil
 }

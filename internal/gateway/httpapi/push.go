@@ -10,7 +10,7 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // PushKeyBody has the key that a browser needs to subscribe, and the user's subscriptions.
@@ -98,7 +98,7 @@ func (p *publicAPI) subscribe(ctx context.Context, in *struct{ Body Subscription
 
 func (p *publicAPI) addSubscription(ctx context.Context, b *SubscriptionBody) (id string, err error) {
 	who := callerOf(ctx)
-	var device presence.DeviceID
+	var device model.DeviceID
 	if who.key != nil {
 		device = who.key.Device
 	}
@@ -114,7 +114,7 @@ func (p *publicAPI) addSubscription(ctx context.Context, b *SubscriptionBody) (i
 	case b.Keys == nil:
 		return "", edge.BadField("keys", "keys is required with endpoint")
 	}
-	return p.ports.Push.Subscribe(ctx, who.id, presence.PushSubscription{Endpoint: b.Endpoint, P256DH: b.Keys.P256DH, Auth: b.Keys.Auth, Device: device})
+	return p.ports.Push.Subscribe(ctx, who.id, model.PushSubscription{Endpoint: b.Endpoint, P256DH: b.Keys.P256DH, Auth: b.Keys.Auth, Device: device})
 }
 
 func (p *publicAPI) unsubscribe(ctx context.Context, in *subscriptionPath) (*struct{}, error) {

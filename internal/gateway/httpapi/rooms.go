@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -112,7 +113,7 @@ func (p *publicAPI) keeper(path *RoomPath) (ports.RoomKeeper, presence.RoomID, e
 // failRoom is fail for calls about rooms.
 func (p *publicAPI) failRoom(err error) *edge.Problem {
 	if e := edge.PortError(err); e.Code == wire.TooMany { // not 429: waiting does not help
-		return edge.NewProblem(http.StatusConflict, wire.TooMany, "a user can own at most %d rooms and join at most %d, and a room can have at most %d invites", presence.MaxRooms, presence.MaxRooms, presence.MaxInvites)
+		return edge.NewProblem(http.StatusConflict, wire.TooMany, "a user can own at most %d rooms and join at most %d, and a room can have at most %d invites", model.MaxRooms, model.MaxRooms, model.MaxInvites)
 	}
 	return p.fail(err)
 }
@@ -154,8 +155,8 @@ func (b *RoomPutBody) room(by presence.UserID) (put ports.RoomPut, err error) {
 		}
 		put.Name = &name
 	}
-	if c := b.Capacity; c != nil && (*c < presence.MinCapacity || *c > presence.MaxCapacity) {
-		return put, edge.BadField("capacity", "capacity must be from %d to %d", presence.MinCapacity, presence.MaxCapacity)
+	if c := b.Capacity; c != nil && (*c < model.MinCapacity || *c > model.MaxCapacity) {
+		return put, edge.BadField("capacity", "capacity must be from %d to %d", model.MinCapacity, model.MaxCapacity)
 	}
 	if b.Until != nil && *b.Until < wire.MinTime {
 		return put, edge.WireProblem(wire.NewError(wire.BadTime, "until", "until is out of range; send Unix milliseconds."))

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -28,7 +29,7 @@ func (p *publicAPI) listInvitees(ctx context.Context, in *listInviteesInput) (*s
 	if err != nil {
 		return nil, err
 	}
-	who, err := presence.ParseGuestID(in.User)
+	who, err := model.ParseGuestID(in.User)
 	if err != nil {
 		return nil, edge.BadField("user", "user: %v", err)
 	}

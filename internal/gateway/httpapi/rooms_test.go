@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -14,11 +15,11 @@ type fakeRooms struct {
 }
 
 func (f fakeRooms) PutRoom(_ context.Context, _ presence.UserID, id presence.RoomID, p ports.RoomPut) (ports.RoomInfo, bool, error) {
-	return ports.RoomInfo{Room: presence.Room{ID: id, Name: *p.Name}}, true, f.failure
+	return ports.RoomInfo{Room: model.Room{ID: id, Name: *p.Name}}, true, f.failure
 }
 
 func (f fakeRooms) Room(_ context.Context, _ presence.UserID, id presence.RoomID) (ports.RoomInfo, error) {
-	return ports.RoomInfo{Room: presence.Room{ID: id}}, f.failure
+	return ports.RoomInfo{Room: model.Room{ID: id}}, f.failure
 }
 
 func (f fakeRooms) ListRooms(context.Context, presence.UserID, string) ([]ports.RoomInfo, string, error) {
@@ -33,6 +34,6 @@ func (f fakeRooms) InviteTo(context.Context, presence.UserID, presence.RoomID, p
 	return ports.RoomDone{Invite: "i"}, f.failure
 }
 
-func (f fakeRooms) Invitees(context.Context, presence.UserID, presence.RoomID, presence.PublicID) ([]presence.Stay, error) {
-	return []presence.Stay{{Public: "bob"}}, f.failure
+func (f fakeRooms) Invitees(context.Context, presence.UserID, presence.RoomID, presence.PublicID) ([]model.Stay, error) {
+	return []model.Stay{{Public: "bob"}}, f.failure
 }

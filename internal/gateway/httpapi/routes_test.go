@@ -14,6 +14,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -262,7 +263,7 @@ func TestFriends(t *testing.T) {
 
 func TestPresence(t *testing.T) {
 	b := newBench(t, nil)
-	b.history[b.id("bob")] = []ports.HistoryRow{{Fix: presence.Fix{TS: 1_799_999_000_000}}}
+	b.history[b.id("bob")] = []ports.HistoryRow{{Fix: model.Fix{TS: 1_799_999_000_000}}}
 	got := body[[]StatusBody](t, b.call("operator", "POST", "/v1/presence", `{"users":["zoe","bob","ann","bob"]}`), 200)
 	live := StatusBody{User: "bob", State: "live", LastSeen: 1_799_999_000_000, Node: "n1"}
 	require.Equal(t, []StatusBody{{User: "zoe", State: "offline"}, live, {User: "ann", State: "offline"}, live}, got)
@@ -335,10 +336,10 @@ func TestMe(t *testing.T) {
 	require.JSONEq(t, `{"user":"ann","share":{"mode":"exact"},"friends":[],"requests":[],"asked":[],"blocked":[],"devices":[],"history":true}`,
 		b.call("ann", "GET", "/v1/me", "").Body.String(), "no list is null")
 	b.me = ports.Me{
-		Self:     ports.Self{Share: presence.Share{Mode: presence.None, Until: 1_900_000_000_000, Then: presence.Area}, Card: presence.Card{Name: "Ann"}},
-		Friends:  []ports.MyFriend{{User: "bob", Card: presence.Card{Name: "Bob", Color: "#3b62c4"}, State: presence.Idle, LastSeen: 1_799_999_990_000, Share: presence.Share{Mode: presence.Area}}, {User: "eve", State: presence.Offline}},
+		Self:     ports.Self{Share: model.Share{Mode: presence.None, Until: 1_900_000_000_000, Then: presence.Area}, Card: presence.Card{Name: "Ann"}},
+		Friends:  []ports.MyFriend{{User: "bob", Card: presence.Card{Name: "Bob", Color: "#3b62c4"}, State: presence.Idle, LastSeen: 1_799_999_990_000, Share: model.Share{Mode: presence.Area}}, {User: "eve", State: presence.Offline}},
 		Next:     "eve",
-		Requests: []presence.Person{{User: "r", Card: presence.Card{Name: "R"}}}, Asked: []presence.Person{{User: "a"}}, Blocked: []presence.Person{{User: "b"}},
+		Requests: []model.Person{{User: "r", Card: presence.Card{Name: "R"}}}, Asked: []model.Person{{User: "a"}}, Blocked: []model.Person{{User: "b"}},
 		Devices: []ports.DeviceLook{{Device: "phone", Conn: 7, Last: 1_799_999_990_000}, {Device: "web"}},
 	}
 	require.JSONEq(t, `{"history":true,"user":"ann","name":"Ann","share":{"mode":"none","until":1900000000000,"then":"area"},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -42,7 +43,7 @@ type PreviewBody struct {
 // SignedInBody is a browser's credential.
 type SignedInBody struct {
 	User   presence.PublicID `json:"user" example:"ann"`
-	Device presence.DeviceID `json:"device"`
+	Device model.DeviceID    `json:"device"`
 	Key    string            `json:"key" doc:"Accepted in place of a user token until it is revoked"`
 }
 
@@ -89,7 +90,7 @@ type (
 	}
 )
 
-func (b *Browser) signedIn(status int, secret string, key presence.DeviceKey) *signedInOutput {
+func (b *Browser) signedIn(status int, secret string, key model.DeviceKey) *signedInOutput {
 	return &signedInOutput{status, b.cookie(secret, cookieSeconds).String(), &SignedInBody{key.Public, key.Device, secret}}
 }
 
@@ -148,9 +149,9 @@ func (p *publicAPI) redeemInvite(ctx context.Context, in *redeemInput) (*signedI
 	return in.signedIn(http.StatusCreated, secret, key), nil
 }
 
-func (p *publicAPI) browserKey(ctx context.Context, b *Browser) (presence.DeviceKey, error) {
-	if !strings.HasPrefix(b.key, presence.BrowserKeyPrefix) {
-		return presence.DeviceKey{}, ports.ErrNotFound
+func (p *publicAPI) browserKey(ctx context.Context, b *Browser) (model.DeviceKey, error) {
+	if !strings.HasPrefix(b.key, model.BrowserKeyPrefix) {
+		return model.DeviceKey{}, ports.ErrNotFound
 	}
 	return p.ports.Keys.Check(ctx, b.key)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/apps"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // SOSChangeBody starts or ends an SOS.
@@ -109,11 +109,11 @@ func (p *publicAPI) setSOS(ctx context.Context, in *struct{ Body *SOSChangeBody 
 	return &struct{ Body SOSBody }{body}, nil
 }
 
-func optionalDevice(name string) (presence.DeviceID, error) {
+func optionalDevice(name string) (model.DeviceID, error) {
 	if name == "" {
 		return "", nil
 	}
-	device, err := presence.ParseDeviceID(name)
+	device, err := model.ParseDeviceID(name)
 	if err != nil {
 		return "", edge.BadField("device", "device: %v", err)
 	}

@@ -13,8 +13,8 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // StrangersBody is what a user is shown of strangers. It only documents: wire writes it.
@@ -115,7 +115,7 @@ func (p *publicAPI) optIn(ctx context.Context, in *struct{ Body OptInBody }) (*s
 		return nil, p.fail(err)
 	}
 	f := new(wire.Frame)
-	var change presence.MeetingChange
+	var change model.MeetingChange
 	bad := wire.Decode(message.Bytes(), f)
 	if bad == nil {
 		change, bad = f.MeetingChange(p.millis())
@@ -134,10 +134,10 @@ type optOutInput struct {
 }
 
 func (p *publicAPI) optOut(ctx context.Context, in *optOutInput) (*struct{}, error) {
-	return nil, p.changeMeeting(ctx, presence.MeetingChange{EndMatches: in.EndMatches})
+	return nil, p.changeMeeting(ctx, model.MeetingChange{EndMatches: in.EndMatches})
 }
 
-func (p *publicAPI) changeMeeting(ctx context.Context, c presence.MeetingChange) error {
+func (p *publicAPI) changeMeeting(ctx context.Context, c model.MeetingChange) error {
 	if p.ports.Strangers == nil {
 		return p.fail(ports.ErrNoStrangers)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,7 +22,7 @@ type ShareBody struct {
 	Then  string          `json:"then,omitempty" enum:"exact,area,none" doc:"The mode after until. For none without an end, the previous mode, which is exact if absent"`
 }
 
-func shareBody(s presence.Share) ShareBody {
+func shareBody(s model.Share) ShareBody {
 	b := ShareBody{Mode: s.Mode.String(), Until: s.Until}
 	if s.Until != 0 || s.Then != presence.Exact {
 		b.Then = s.Then.String()
@@ -120,7 +121,7 @@ func (p *publicAPI) putUser(ctx context.Context, in *putInput) (*putOutput[PutBo
 	if err != nil {
 		return nil, err
 	}
-	var change presence.CardChange
+	var change model.CardChange
 	if in.Body != nil {
 		if change, err = in.Body.change(); err != nil {
 			return nil, err

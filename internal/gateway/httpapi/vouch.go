@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -28,11 +29,11 @@ const (
 type voucher struct {
 	User     presence.UserID
 	Public   presence.PublicID
-	Key      *presence.DeviceKey `json:",omitempty"`
-	Lockouts uint64              `json:",omitempty"` // see presence.Access
-	Checked  int64               // unix ms, before the database was read
-	Pools    presence.Pools      `json:",omitempty"`
-	Waited   time.Duration       // at the entry node, by its clock alone
+	Key      *model.DeviceKey `json:",omitempty"`
+	Lockouts uint64           `json:",omitempty"` // see model.Access
+	Checked  int64            // unix ms, before the database was read
+	Pools    model.Pools      `json:",omitempty"`
+	Waited   time.Duration    // at the entry node, by its clock alone
 }
 
 // vouching is a home to which requests are sent with a voucher.
@@ -71,7 +72,7 @@ func vouchedCaller(r *http.Request, now time.Time) *caller {
 	if !ok || now.Sub(time.UnixMilli(v.Checked)).Abs() > voucherLasts {
 		return nil
 	}
-	return &caller{id: v.User, public: v.Public, key: v.Key, claims: edge.Claims{Pools: v.Pools}, access: presence.Access{Lockouts: v.Lockouts}}
+	return &caller{id: v.User, public: v.Public, key: v.Key, claims: edge.Claims{Pools: v.Pools}, access: model.Access{Lockouts: v.Lockouts}}
 }
 
 // backdated dates a forwarded command by its arrival at the entry node. A partition can delay it

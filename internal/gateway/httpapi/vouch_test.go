@@ -17,10 +17,11 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
-const annsKey = presence.AppKeyPrefix + "ANN"
+const annsKey = model.AppKeyPrefix + "ANN"
 
 // keyedNode is a bench with one app key. It counts its lookups of users and keys.
 type keyedNode struct {
@@ -52,11 +53,11 @@ type countedKeys struct {
 
 func (countedKeys) Watch(string, func()) func() { return func() {} }
 
-func (k countedKeys) Check(_ context.Context, key string) (presence.DeviceKey, error) {
+func (k countedKeys) Check(_ context.Context, key string) (model.DeviceKey, error) {
 	if k.node.lookups++; key != annsKey || k.node.revoked {
-		return presence.DeviceKey{}, ports.ErrNotFound
+		return model.DeviceKey{}, ports.ErrNotFound
 	}
-	return presence.DeviceKey{User: k.node.ids["ann"], Public: "ann", Device: "watch"}, nil
+	return model.DeviceKey{User: k.node.ids["ann"], Public: "ann", Device: "watch"}, nil
 }
 
 // linkTo is the link to a home.
@@ -104,7 +105,7 @@ func TestVoucher_ADelayedCallIsCheckedAgain(t *testing.T) {
 
 func TestVoucher_DoesNotOutliveALockout(t *testing.T) {
 	entry, home := entryAndHome(t) // the entry node read Ann before the suspension
-	home.hub.Lockouts().Apply(home.ids["ann"], presence.Access{Suspended: true, Lockouts: 1}, home.now, func() {})
+	home.hub.Lockouts().Apply(home.ids["ann"], model.Access{Suspended: true, Lockouts: 1}, home.now, func() {})
 	require.Equal(t, http.StatusForbidden, entry.call("ann", http.MethodGet, "/v1/me", "").Code)
 }
 

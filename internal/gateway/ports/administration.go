@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -33,7 +34,7 @@ type Administration interface {
 	// RevokeAll ends a user's tokens, keys, invites and follow links, except the key or token with the
 	// SHA-256 spare, which may be nil. It returns the names of the revoked keys, in order. Tokens issued
 	// after it returns are valid.
-	RevokeAll(ctx context.Context, user presence.PublicID, spare *[32]byte) ([]presence.DeviceID, error)
+	RevokeAll(ctx context.Context, user presence.PublicID, spare *[32]byte) ([]model.DeviceID, error)
 	// Disconnect is RevokeAll that spares nothing.
 	Disconnect(ctx context.Context, user presence.PublicID) error
 }

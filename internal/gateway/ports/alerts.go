@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/kith-nearby/kith/internal/domain/notify"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -14,29 +15,29 @@ import (
 // It also says which friends are at their places.
 type Places interface {
 	// PutPlace creates or replaces a valid geofence. ErrTooMany.
-	PutPlace(ctx context.Context, user presence.UserID, place presence.Geofence) (stored presence.OwnPlace, created bool, err error)
+	PutPlace(ctx context.Context, user presence.UserID, place model.Geofence) (stored model.OwnPlace, created bool, err error)
 	// Places returns the user's own, ordered by id.
-	Places(ctx context.Context, user presence.UserID) ([]presence.OwnPlace, error)
+	Places(ctx context.Context, user presence.UserID) ([]model.OwnPlace, error)
 	// DeletePlace returns ErrNotFound if there is no such place.
-	DeletePlace(ctx context.Context, user presence.UserID, id presence.PlaceID) error
+	DeletePlace(ctx context.Context, user presence.UserID, id model.PlaceID) error
 	// Visits returns the current places of friends. It covers only exact positions in the view, smallest place first.
-	Visits(ctx context.Context, user presence.UserID) ([]presence.PlaceVisit, error)
+	Visits(ctx context.Context, user presence.UserID) ([]model.PlaceVisit, error)
 	// TakeTransitions returns friends' recent arrivals and departures that this device has not had, oldest first.
-	TakeTransitions(ctx context.Context, user presence.UserID, device presence.DeviceID) ([]presence.PlaceTransition, error)
+	TakeTransitions(ctx context.Context, user presence.UserID, device model.DeviceID) ([]model.PlaceTransition, error)
 	// Owner returns the id that the other methods take, for calls with an API key. ErrNotFound.
 	Owner(ctx context.Context, user presence.PublicID) (presence.UserID, error)
 
 	// SetOffer returns ErrNotFound if there is no such place or friend.
-	SetOffer(ctx context.Context, user presence.UserID, place presence.PlaceID, to presence.PublicID, on bool) error
-	Offers(ctx context.Context, user presence.UserID) ([]presence.PlaceOffer, error)
+	SetOffer(ctx context.Context, user presence.UserID, place model.PlaceID, to presence.PublicID, on bool) error
+	Offers(ctx context.Context, user presence.UserID) ([]model.PlaceOffer, error)
 	// AcceptOffer returns ErrNotFound or ErrTooMany.
-	AcceptOffer(ctx context.Context, user presence.UserID, id presence.PlaceID) (presence.OwnPlace, error)
+	AcceptOffer(ctx context.Context, user presence.UserID, id model.PlaceID) (model.OwnPlace, error)
 	// DeclineOffer returns ErrNotFound if there is no such offer.
-	DeclineOffer(ctx context.Context, user presence.UserID, id presence.PlaceID) error
+	DeclineOffer(ctx context.Context, user presence.UserID, id model.PlaceID) error
 
 	// Arrivals returns a page of the user's events before a time that the viewer may see, newest
 	// first. It returns ErrNotFound unless the user is the viewer or a friend.
-	Arrivals(ctx context.Context, viewer presence.UserID, user presence.PublicID, before presence.Millis) (page []presence.Alert, more bool, err error)
+	Arrivals(ctx context.Context, viewer presence.UserID, user presence.PublicID, before presence.Millis) (page []model.Alert, more bool, err error)
 	// ShareArrivals sets whether friends see the user's events from now on.
 	ShareArrivals(ctx context.Context, user presence.UserID, on bool) error
 	// SharesArrivals returns that setting, and whether the user has set it. on is nil if no events are kept.
@@ -50,16 +51,16 @@ type SOS interface {
 	// PressSOS starts or repeats an SOS from a device, which the SOS then follows; "" = not known.
 	// The last of the fixes that came with the call is used if the user has no position. friends is
 	// the number of recipients, and reachable that of those who are connected or have notifications.
-	PressSOS(ctx context.Context, user presence.UserID, device presence.DeviceID, fixes ...presence.Fix) (friends, reachable int, err error)
+	PressSOS(ctx context.Context, user presence.UserID, device model.DeviceID, fixes ...model.Fix) (friends, reachable int, err error)
 	EndSOS(ctx context.Context, user presence.UserID) (friends int, err error)
 	// MarkSOSSeen tells a sender that the viewer has seen the SOS. ErrNotFound.
 	MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID) error
 	// ActiveSOS returns those that are on: the user's own, and those of friends who share with the user.
-	ActiveSOS(ctx context.Context, user presence.UserID) ([]presence.Alert, error)
+	ActiveSOS(ctx context.Context, user presence.UserID) ([]model.Alert, error)
 }
 
 // SetSOS starts or ends an SOS from a device. reachable is negative when it ends.
-func SetSOS(ctx context.Context, port SOS, user presence.UserID, device presence.DeviceID, on bool) (friends, reachable int, err error) {
+func SetSOS(ctx context.Context, port SOS, user presence.UserID, device model.DeviceID, on bool) (friends, reachable int, err error) {
 	if on {
 		return port.PressSOS(ctx, user, device)
 	}
@@ -70,13 +71,13 @@ func SetSOS(ctx context.Context, port SOS, user presence.UserID, device presence
 // AlertChoices keeps which push notifications users want.
 type AlertChoices interface {
 	// Choose replaces the choice for one friend. ErrNotFound if that is no friend.
-	Choose(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error
+	Choose(ctx context.Context, user presence.UserID, choice model.AlertChoice) error
 	// Choices returns those with at least one alert, ordered by friend.
-	Choices(ctx context.Context, user presence.UserID) ([]presence.AlertChoice, error)
+	Choices(ctx context.Context, user presence.UserID) ([]model.AlertChoice, error)
 	// ChooseForAll replaces the choices for all friends. See store.AlertDefaults.
-	ChooseForAll(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error
+	ChooseForAll(ctx context.Context, user presence.UserID, choice model.AlertChoice) error
 	// DefaultChoice returns ErrNotFound if the user has made none.
-	DefaultChoice(ctx context.Context, user presence.UserID) (presence.AlertChoice, error)
+	DefaultChoice(ctx context.Context, user presence.UserID) (model.AlertChoice, error)
 }
 
 // Refusals of Push.Subscribe. The text of an error that wraps one can be shown to the caller.
@@ -90,8 +91,8 @@ type Push interface {
 	// PublicKey is the applicationServerKey, in base64url.
 	PublicKey() string
 	// Subscribe is idempotent by endpoint, and takes the endpoint from any other user. Beyond
-	// presence.MaxPushSubscriptions it replaces the oldest. ErrPushEndpoint, ErrPushKeys.
-	Subscribe(ctx context.Context, user presence.UserID, s presence.PushSubscription) (id string, err error)
+	// model.MaxPushSubscriptions it replaces the oldest. ErrPushEndpoint, ErrPushKeys.
+	Subscribe(ctx context.Context, user presence.UserID, s model.PushSubscription) (id string, err error)
 }
 
 // Refusals of Notifications.SubscribeTopic, which can be shown like those of Push.Subscribe.
@@ -105,7 +106,7 @@ var (
 type Notifications interface {
 	// SubscribeTopic is idempotent by user and topic. device is that of a browser key, or "".
 	// ErrNtfyTopic, ErrNtfyToken.
-	SubscribeTopic(ctx context.Context, user presence.UserID, device presence.DeviceID, topic, token string) (id string, err error)
+	SubscribeTopic(ctx context.Context, user presence.UserID, device model.DeviceID, topic, token string) (id string, err error)
 	// Unsubscribe returns ErrNotFound if the user has no such subscription.
 	Unsubscribe(ctx context.Context, user presence.UserID, id string) error
 	// Subscriptions lists the user's browsers and topics.
@@ -117,6 +118,6 @@ type Notifications interface {
 // TrackerRegions remembers the places that a tracking app has.
 type TrackerRegions interface {
 	// TrackerRegions returns a user's places, and what SetTrackerRegions has stored for a device.
-	TrackerRegions(ctx context.Context, user presence.UserID, device presence.DeviceID) (places []presence.OwnPlace, state string, renewed presence.Millis, err error)
-	SetTrackerRegions(ctx context.Context, user presence.UserID, device presence.DeviceID, state string, renewed presence.Millis) error
+	TrackerRegions(ctx context.Context, user presence.UserID, device model.DeviceID) (places []model.OwnPlace, state string, renewed presence.Millis, err error)
+	SetTrackerRegions(ctx context.Context, user presence.UserID, device model.DeviceID, state string, renewed presence.Millis) error
 }

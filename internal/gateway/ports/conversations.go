@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -38,5 +39,5 @@ type Reports interface {
 // Pools admits the browsers of invited users to pools of strangers.
 type Pools interface {
 	// SetPools replaces a user's pools.
-	SetPools(ctx context.Context, user presence.PublicID, pools presence.Pools) error
+	SetPools(ctx context.Context, user presence.PublicID, pools model.Pools) error
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,7 +21,7 @@ const OpReport FriendOp = "report"
 // StrangerCall is what a user does to a stranger.
 type StrangerCall struct {
 	Op      FriendOp // OpRequest, OpBlock or OpReport
-	ID      presence.StrangerID
+	ID      model.StrangerID
 	Greeter presence.PublicID // replaces ID: the sender of a greeting that the user has received, or a greeting's id
 	Text    string            // of a greeting, or the reason of a report
 }

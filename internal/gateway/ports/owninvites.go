@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -34,7 +35,7 @@ type OwnInvites interface {
 	// InviterName returns the name of the user who created an invite for a new user, or "".
 	InviterName(ctx context.Context, invite string) (string, error)
 	// IntroducedBy returns the people that an unused invite introduces.
-	IntroducedBy(ctx context.Context, invite string) ([]presence.Person, error)
+	IntroducedBy(ctx context.Context, invite string) ([]model.Person, error)
 	// Answer sends the new user's requests to some of them, and dismisses the others. An offer
 	// whose answer fails stays open.
 	Answer(ctx context.Context, user presence.UserID, ask, dismiss []presence.PublicID)
@@ -43,7 +44,7 @@ type OwnInvites interface {
 	// ErrNotFriend unless both are friends of via, and ErrForbidden if it is disabled.
 	Introduce(ctx context.Context, via presence.UserID, a, b presence.PublicID) error
 	// Introductions lists the friend requests that the user is offered.
-	Introductions(ctx context.Context, user presence.UserID) ([]presence.Person, error)
+	Introductions(ctx context.Context, user presence.UserID) ([]model.Person, error)
 	// Dismiss deletes an offer, if it exists.
 	Dismiss(ctx context.Context, user presence.UserID, other presence.PublicID) error
 }

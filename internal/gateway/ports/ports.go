@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -35,7 +36,7 @@ type Status struct {
 // Views answers questions about who is where.
 type Views interface {
 	// Nearby returns the user's view; empty if the user is not present.
-	Nearby(ctx context.Context, user presence.UserID) ([]presence.Near, error)
+	Nearby(ctx context.Context, user presence.UserID) ([]model.Near, error)
 	// Presence returns the status of each, in the same order. Users who do not
 	// exist are offline. With a *PartialError, so are the users of the nodes it names.
 	Presence(ctx context.Context, users []presence.PublicID) ([]Status, error)
@@ -62,11 +63,11 @@ type Accounts interface {
 	Login(ctx context.Context, user presence.PublicID) (presence.UserID, Self, error)
 	// Cards returns how users are shown, of those who have a name or a colour, in any
 	// order.
-	Cards(ctx context.Context, users []presence.PublicID) ([]presence.Person, error)
-	SetCard(ctx context.Context, user presence.UserID, change presence.CardChange) error
+	Cards(ctx context.Context, users []presence.PublicID) ([]model.Person, error)
+	SetCard(ctx context.Context, user presence.UserID, change model.CardChange) error
 	Friend(ctx context.Context, user presence.UserID, op FriendOp, other presence.PublicID) error
 	// Share sets the mode towards one friend, or towards everyone (friend ""). then
-	// follows until; nil = as is usual (presence.NewShare).
+	// follows until; nil = as is usual (model.NewShare).
 	Share(ctx context.Context, user presence.UserID, friend presence.PublicID, mode presence.Mode, until presence.Millis, then *presence.Mode) error
 	// Me returns the user's own settings and people, with a page of the friends.
 	Me(ctx context.Context, user presence.UserID, cursor string) (Me, error)
@@ -83,17 +84,17 @@ type SocketAccounts interface {
 	// are not as told any more, the user's connections are told how they are.
 	Attached(ctx context.Context, user presence.UserID, told Self) error
 	// Requests returns the friend requests that wait for an answer of this user.
-	Requests(ctx context.Context, user presence.UserID) ([]presence.Notice, error)
+	Requests(ctx context.Context, user presence.UserID) ([]model.Notice, error)
 	// CardsFor is Cards with a cache of those that the viewer was shown.
-	CardsFor(ctx context.Context, viewer presence.UserID, users []presence.PublicID) ([]presence.Person, error)
+	CardsFor(ctx context.Context, viewer presence.UserID, users []presence.PublicID) ([]model.Person, error)
 }
 
 // Self is a user's own settings.
 type Self struct {
-	Share presence.Share // with everyone
+	Share model.Share // with everyone
 	Card  presence.Card
 
-	Access presence.Access // set by the operator; the caller of Login enforces it
+	Access model.Access // set by the operator; the caller of Login enforces it
 }
 
 // Me is what a user may know of their own settings and people.
@@ -101,7 +102,7 @@ type Me struct {
 	Self
 	Friends                  []MyFriend
 	Next                     string // the cursor of the next page of friends; "" = this was the last
-	Requests, Asked, Blocked []presence.Person
+	Requests, Asked, Blocked []model.Person
 	Devices                  []DeviceLook
 	Partial                  []string // nodes that did not answer; friends there appear offline
 }
@@ -112,7 +113,7 @@ type MyFriend struct {
 	Card     presence.Card
 	State    presence.State
 	LastSeen presence.Millis // 0 = not known
-	Share    presence.Share  // how the user shares with them
+	Share    model.Share     // how the user shares with them
 	Match    bool
 }
 
@@ -126,13 +127,13 @@ type UserInfo struct {
 // FriendInfo is one friendship as the operator sees it.
 type FriendInfo struct {
 	User  presence.PublicID
-	Share presence.Share // how the listed user's friend is shared with by the user asked about
+	Share model.Share // how the listed user's friend is shared with by the user asked about
 }
 
 // Operator is what an API key may do.
 type Operator interface {
 	// PutUser creates the user if there is none, and changes how the user is shown.
-	PutUser(ctx context.Context, user presence.PublicID, change presence.CardChange) (created bool, err error)
+	PutUser(ctx context.Context, user presence.PublicID, change model.CardChange) (created bool, err error)
 	GetUser(ctx context.Context, user presence.PublicID) (UserInfo, error)
 	EraseUser(ctx context.Context, user presence.PublicID) error
 	// SetFriends makes or ends a friendship, both ways. ErrConflict: none is made
@@ -150,8 +151,8 @@ type HistoryQuery struct {
 
 // HistoryRow is one fix in history.
 type HistoryRow struct {
-	Device presence.DeviceID
-	Fix    presence.Fix
+	Device model.DeviceID
+	Fix    model.Fix
 }
 
 // Webhooks are the services that are sent events.
@@ -171,7 +172,7 @@ type Histories interface {
 	// ErrNotFound, ErrUnavailable.
 	DeleteHistory(ctx context.Context, user presence.PublicID, from, to presence.Millis) error
 	// DeleteDeviceHistory is DeleteHistory for the fixes of one device.
-	DeleteDeviceHistory(ctx context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis) error
+	DeleteDeviceHistory(ctx context.Context, user presence.PublicID, device model.DeviceID, from, to presence.Millis) error
 	// AwaitAllFixes waits for at most a second. Queries with the returned context do not wait again.
 	AwaitAllFixes(ctx context.Context) context.Context
 	// AwaitFixes returns once the user's delayed fixes on this node are in history, or after a second.
@@ -225,13 +226,13 @@ type ClusterInfo struct {
 	LastReap  *ReapInfo // nil: no running node has reaped an instance
 	Partial   []string  // names of the nodes that did not answer
 	// Actors counts the actors of the kinds that an embedding program has added, by member and kind.
-	Actors map[presence.Instance]map[string]int
+	Actors map[model.Instance]map[string]int
 	Health Health
 }
 
 // Member is a node that gossip knows.
 type Member struct {
-	Instance presence.Instance
+	Instance model.Instance
 	Address  string // of its public port
 	State    string // "live", "draining", "suspect", "dead"
 	Self     bool
@@ -245,7 +246,7 @@ type Member struct {
 // InstanceInfo is a row of the registry, and what the reaper of this node
 // makes of it.
 type InstanceInfo struct {
-	Instance presence.Instance
+	Instance model.Instance
 	State    string // "live", "draining", "left", "reaping", "absent"
 	Beat     presence.Millis
 	Redis    string        // "fresh", "stale", "absent", "unreachable"
@@ -256,7 +257,7 @@ type InstanceInfo struct {
 
 // LeaseInfo says who may reap. Until is known on the node that does; else 0.
 type LeaseInfo struct {
-	Holder presence.Instance
+	Holder model.Instance
 	Until  presence.Millis
 	Term   uint64 // known on the node that does; else 0
 }
@@ -265,15 +266,15 @@ type LeaseInfo struct {
 type ReaperInfo struct {
 	Phase    string // of this instance: "joining", "serving", "paused", "fenced", "retired"
 	Leading  bool
-	FullView bool              // gossip shows every instance that Redis shows
-	Closed   []string          // why nothing is deleted now; empty = nothing forbids it
-	Purging  presence.Instance // zero = none
-	LastGood presence.Millis   // when the last cycle without an error ended; 0 = never
+	FullView bool            // gossip shows every instance that Redis shows
+	Closed   []string        // why nothing is deleted now; empty = nothing forbids it
+	Purging  model.Instance  // zero = none
+	LastGood presence.Millis // when the last cycle without an error ended; 0 = never
 }
 
 // LinkInfo is the link to another node.
 type LinkInfo struct {
-	Peer     presence.Instance
+	Peer     model.Instance
 	Up       bool
 	InFlight int // batches not yet acknowledged
 }
@@ -298,7 +299,7 @@ type Sample struct{ Of, Live, Idle, Stale int }
 
 // UserLook is one user as their actor knows them.
 type UserLook struct {
-	Session presence.Session // 0 = not present
+	Session model.Session // 0 = not present
 	State   presence.State
 	Heard   presence.Millis // 0 = never
 	Radius  float32         // metres
@@ -313,8 +314,8 @@ type UserLook struct {
 
 // DeviceLook is one device of a user.
 type DeviceLook struct {
-	Device presence.DeviceID
-	Conn   presence.ConnID // 0 = not connected
+	Device model.DeviceID
+	Conn   model.ConnID    // 0 = not connected
 	Last   presence.Millis // time of its newest fix; 0 = none
 	Leads  bool            // the user's position follows it
 	Rule   string          // the rule that has let it lead, or has last refused it; "" = none has
@@ -335,10 +336,10 @@ type FriendLook struct {
 // Strangers is how users meet who are no friends. It may be nil: the node does not serve it.
 type Strangers interface {
 	// OptIn changes the user's opt-in, from the call of begin on. What the user is shown comes as
-	// Hub.Notify. It returns presence.ErrPool unless pools admit the pool that results.
-	OptIn(ctx context.Context, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error)
+	// Hub.Notify. It returns model.ErrPool unless pools admit the pool that results.
+	OptIn(ctx context.Context, user presence.UserID, c model.MeetingChange, pools model.Pools) (begin func(), err error)
 	// Around returns what the user is shown.
-	Around(ctx context.Context, user presence.UserID) (*presence.Lookout, error)
+	Around(ctx context.Context, user presence.UserID) (*model.Lookout, error)
 	// Side is the side of a privacy cell, in metres.
 	Side() int
 
@@ -358,7 +359,7 @@ var ErrNoStrangers = errors.New("meeting strangers is disabled")
 
 // ReapInfo describes the cleanup after a dead instance.
 type ReapInfo struct {
-	Instance, By presence.Instance
+	Instance, By model.Instance
 	At           presence.Millis
 	Reason       string // "stale", "left", "unknown", "superseded", "absent" or "resumed"
 	Rooms, Peers int

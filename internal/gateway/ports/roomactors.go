@@ -3,6 +3,7 @@ package ports
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -19,5 +20,5 @@ type RoomActorInfo struct {
 
 // RoomActors inspects room actors, on any node. It starts none.
 type RoomActors interface {
-	InspectActor(ctx context.Context, room *presence.Room) (RoomActorInfo, error)
+	InspectActor(ctx context.Context, room *model.Room) (RoomActorInfo, error)
 }

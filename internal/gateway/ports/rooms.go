@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -41,16 +42,16 @@ type RoomDone = wire.Done
 // their connections before it returns.
 type Rooms interface {
 	// Call carries out an operation for a user, who asks on conn.
-	Call(ctx context.Context, user presence.UserID, conn presence.ConnID, c *RoomCall) (RoomDone, error)
+	Call(ctx context.Context, user presence.UserID, conn model.ConnID, c *RoomCall) (RoomDone, error)
 	// Guest lets somebody without an account in: with an invite, or with the token that
 	// they got when they first came. ErrInvite.
 	Guest(ctx context.Context, invite, token, name string) (Guest, error)
 	// Attached follows a connection that is open: it is told of the rooms that its user
 	// is in.
-	Attached(ctx context.Context, user presence.UserID, conn presence.ConnID) error
+	Attached(ctx context.Context, user presence.UserID, conn model.ConnID) error
 	// Resume is like Attached, and also enters the rooms from which the user is absent.
 	// If some are full, the error is a FullRooms.
-	Resume(ctx context.Context, user presence.UserID, conn presence.ConnID) error
+	Resume(ctx context.Context, user presence.UserID, conn model.ConnID) error
 }
 
 // Guest is somebody who is in one room only.
@@ -72,7 +73,7 @@ func (FullRooms) Error() string { return "some of the user's rooms are full" }
 
 // RoomInfo is a room as the HTTP API shows it.
 type RoomInfo struct {
-	Room  presence.Room
+	Room  model.Room
 	Owner presence.PublicID // "" = nobody
 	Role  presence.Role     // of the one who asks
 	Peers int               // who are present
@@ -106,7 +107,7 @@ type RoomKeeper interface {
 	CloseRoom(ctx context.Context, by presence.UserID, id presence.RoomID) error
 	InviteTo(ctx context.Context, by presence.UserID, id presence.RoomID, i RoomInvite) (RoomDone, error)
 	// Invitees returns a peer's invitees, which a kick removes too. Only for the owner and the operator.
-	Invitees(ctx context.Context, by presence.UserID, id presence.RoomID, who presence.PublicID) ([]presence.Stay, error)
+	Invitees(ctx context.Context, by presence.UserID, id presence.RoomID, who presence.PublicID) ([]model.Stay, error)
 	// Call is Rooms.Call, for the protective choices of a client without a socket (conn 0).
-	Call(ctx context.Context, user presence.UserID, conn presence.ConnID, c *RoomCall) (RoomDone, error)
+	Call(ctx context.Context, user presence.UserID, conn model.ConnID, c *RoomCall) (RoomDone, error)
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,9 +21,9 @@ type Router interface {
 type RouteQuery struct {
 	User      presence.UserID
 	Public    presence.PublicID
-	Device    presence.DeviceID // of a socket, which may take the user's home along; "" = a call
-	Claim     bool              // it makes the user present, so a user without a home gets one
-	Forwarded bool              // it came from another node and must not be forwarded again
+	Device    model.DeviceID // of a socket, which may take the user's home along; "" = a call
+	Claim     bool           // it makes the user present, so a user without a home gets one
+	Forwarded bool           // it came from another node and must not be forwarded again
 }
 
 // Peer is another node. Requests sent to it reach its Forwarded handler.

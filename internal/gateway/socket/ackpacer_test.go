@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // delayingClient allows a delay of acknowledgements, on a clock that stands still.
@@ -36,12 +36,12 @@ func (c *client) readAck() any { return c.readType("ack")["seq"] }
 func TestGW20_AHeldAckLeavesWithTheNextFrame(t *testing.T) {
 	s, c := delayingClient(t)
 	s.hold(c, `{"type":"fix","lat":1,"lng":2,"seq":1}`)
-	s.hub.Push(s.connID(), &presence.Change{Full: true})
+	s.hub.Push(s.connID(), &model.Change{Full: true})
 	require.EqualValues(t, 1, c.readAck())
 	c.readType("friends")
 
 	s.hold(c, `{"type":"still","seq":2}`)
-	s.hub.Close(s.connID(), presence.Moved)
+	s.hub.Close(s.connID(), model.Moved)
 	require.EqualValues(t, 2, c.readAck(), "before the close frame")
 }
 

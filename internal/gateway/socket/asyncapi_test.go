@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -197,57 +198,57 @@ func (d *asyncAPI) requireConforms(t *testing.T, name string, s asyncSchema, val
 // serverFrames are frames of each kind, as full and as empty as they can be.
 func serverFrames() map[string][2][]byte {
 	u := presence.Unset()
-	near := func(measured float32, entered bool) []presence.Near {
-		return []presence.Near{{Position: &presence.Position{User: "bob", Accuracy: measured, Speed: measured, Heading: measured, Battery: measured}, Entered: entered}}
+	near := func(measured float32, entered bool) []model.Near {
+		return []model.Near{{Position: &presence.Position{User: "bob", Accuracy: measured, Speed: measured, Heading: measured, Battery: measured}, Entered: entered}}
 	}
-	gone := []presence.Gone{{User: "bob"}}
+	gone := []model.Gone{{User: "bob"}}
 	both := func(b []byte) [2][]byte { return [2][]byte{b, b} }
 	full := wire.NewError(wire.BadField, "lat", "")
 	full.Room = "r"
 	full.ID, full.Seq, full.HasSeq = "q1", 7, true
-	hour := presence.Share{Mode: presence.Exact, Until: 1_799_999_990_000, Then: presence.None}
-	lookout := &presence.Lookout{On: true, Near: []presence.Stranger{{Name: "Kim", Card: `{"text":"Hi"}`}, {}}, MinPeople: 3, Next: 1, Until: 2}
-	lookout.Status, lookout.Cause = presence.StrangersUnavailable, "timeout"
-	lookout.Side, lookout.Own = 4000, presence.Meeting{Name: "Ann", Card: `{"text":"Hi"}`, Pool: "fair", Linger: true}
+	hour := model.Share{Mode: presence.Exact, Until: 1_799_999_990_000, Then: presence.None}
+	lookout := &model.Lookout{On: true, Near: []model.Stranger{{Name: "Kim", Card: `{"text":"Hi"}`}, {}}, MinPeople: 3, Next: 1, Until: 2}
+	lookout.Status, lookout.Cause = model.StrangersUnavailable, "timeout"
+	lookout.Side, lookout.Own = 4000, model.Meeting{Name: "Ann", Card: `{"text":"Hi"}`, Pool: "fair", Linger: true}
 	ann := presence.Card{Name: "Ann", Color: "#3b62c4"}
-	var rows []presence.Row
-	for _, list := range []presence.Relation{presence.Friends, presence.Asking, presence.Asked, presence.Blocked} {
-		rows = append(rows, presence.Row{User: "bob", List: list, Share: hour, Greeting: &presence.Greeting{Name: "Fox", Text: "Hello"}}, presence.Row{User: "eve", List: list, Removed: true})
-		rows = append(rows, presence.Row{User: "cyd", List: list, Share: hour, Via: "ann", Match: true})
+	var rows []model.Row
+	for _, list := range []model.Relation{model.Friends, model.Asking, model.Asked, model.Blocked} {
+		rows = append(rows, model.Row{User: "bob", List: list, Share: hour, Greeting: &model.Greeting{Name: "Fox", Text: "Hello"}}, model.Row{User: "eve", List: list, Removed: true})
+		rows = append(rows, model.Row{User: "cyd", List: list, Share: hour, Via: "ann", Match: true})
 	}
 	frames := roomFrames(near(0.5, true)[0].Position)
 	// No single ok or request has all members, so two are joined.
 	done, told := wire.AppendDone(nil, "q1", &wire.Done{Until: 1, Room: "r", N: 1, Invite: "i", URL: "u"}), wire.AppendSOSReach(nil, "", 3, 2)
 	everyOK := slices.Concat(done[:len(done)-1], told[len(`{"type":"ok"`):])
-	greeting := wire.AppendNotice(nil, presence.Notice{Kind: presence.Requested, User: "bob", Stranger: true, Greeting: &presence.Greeting{Name: "Fox", Text: "Hello"}})
-	introduced := wire.AppendNotice(nil, presence.Notice{Kind: presence.Requested, User: "bob", Via: "ann"})
+	greeting := wire.AppendNotice(nil, model.Notice{Kind: model.Requested, User: "bob", Stranger: true, Greeting: &model.Greeting{Name: "Fox", Text: "Hello"}})
+	introduced := wire.AppendNotice(nil, model.Notice{Kind: model.Requested, User: "bob", Via: "ann"})
 	everyRequest := slices.Concat(greeting[:len(greeting)-1], introduced[len(`{"type":"request","user":"bob"`):])
 	maps.Copy(frames, map[string][2][]byte{
 		"connected": {wire.AppendConnected(nil, &wire.Connected{ID: "q1", User: "ann", Node: "n1", Share: hour, Card: ann, Room: "r", Token: "t", Settings: wire.Settings{Strangers: true, Far: true, CellM: 4000}}), wire.AppendConnected(nil, &wire.Connected{User: "ann"})},
 		"friends":   {wire.AppendFriends(nil, 1, true, near(0.5, true), gone), wire.AppendFriends(nil, 1, false, near(u, false), gone)},
-		"me":        {wire.AppendMe(nil, &presence.Me{Links: true, SignedIn: true, Introduced: true, Greetings: []string{"id"}, Share: &hour, Card: presence.CardChange{Name: &ann.Name, Color: &ann.Color}, Rows: rows}), wire.AppendMe(nil, &presence.Me{})},
-		"people":    both(wire.AppendPeople(nil, []presence.Person{{User: "ann", Card: ann}, {User: "bob"}})),
+		"me":        {wire.AppendMe(nil, &model.Me{Links: true, SignedIn: true, Introduced: true, Greetings: []string{"id"}, Share: &hour, Card: model.CardChange{Name: &ann.Name, Color: &ann.Color}, Rows: rows}), wire.AppendMe(nil, &model.Me{})},
+		"people":    both(wire.AppendPeople(nil, []model.Person{{User: "ann", Card: ann}, {User: "bob"}})),
 		"farChanged": {
 			wire.AppendFar(nil, true, near(0.5, true), gone),
-			wire.AppendFar(nil, false, []presence.Near{{Position: near(u, false)[0].Position, Distance: u}}, gone),
+			wire.AppendFar(nil, false, []model.Near{{Position: near(u, false)[0].Position, Distance: u}}, gone),
 		},
 		"strangersChanged": {
-			wire.AppendStrangers(nil, 1, true, lookout, lookout.Near, []presence.StrangerID{{}}),
-			wire.AppendStrangers(nil, 2, true, &presence.Lookout{}, nil, nil),
+			wire.AppendStrangers(nil, 1, true, lookout, lookout.Near, []model.StrangerID{{}}),
+			wire.AppendStrangers(nil, 2, true, &model.Lookout{}, nil, nil),
 		},
 		"ack":           both(wire.AppendAck(nil, 7, 30)),
 		"ok":            {everyOK, wire.AppendOK(nil, "")},
 		"error":         {wire.AppendError(nil, full), wire.AppendError(nil, wire.NewError(wire.Internal, "", ""))},
-		"request":       {everyRequest, wire.AppendNotice(nil, presence.Notice{Kind: presence.Requested, User: "bob"})},
-		"friendChanged": both(wire.AppendNotice(nil, presence.Notice{Kind: presence.Removed, User: "bob"})),
-		"place":         both(wire.AppendAlert(nil, &presence.Alert{Kind: presence.PlaceAlert, User: "bob"})),
+		"request":       {everyRequest, wire.AppendNotice(nil, model.Notice{Kind: model.Requested, User: "bob"})},
+		"friendChanged": both(wire.AppendNotice(nil, model.Notice{Kind: model.Removed, User: "bob"})),
+		"place":         both(wire.AppendAlert(nil, &model.Alert{Kind: model.PlaceAlert, User: "bob"})),
 		"sosChanged": {
-			wire.AppendAlert(nil, &presence.Alert{Kind: presence.SOSAlert, User: "bob", On: true, Located: true, Accuracy: 5, Pressed: 1, SeenBy: "ann cy"}),
-			wire.AppendAlert(nil, &presence.Alert{Kind: presence.SOSAlert, User: "bob"}),
+			wire.AppendAlert(nil, &model.Alert{Kind: model.SOSAlert, User: "bob", On: true, Located: true, Accuracy: 5, Pressed: 1, SeenBy: "ann cy"}),
+			wire.AppendAlert(nil, &model.Alert{Kind: model.SOSAlert, User: "bob"}),
 		},
 		"self": {
-			wire.AppendSelf(nil, &presence.Self{Position: &presence.Position{Accuracy: 5}, Device: `my "phone"`, Until: 1}),
-			wire.AppendSelf(nil, &presence.Self{}),
+			wire.AppendSelf(nil, &model.Self{Position: &presence.Position{Accuracy: 5}, Device: `my "phone"`, Until: 1}),
+			wire.AppendSelf(nil, &model.Self{}),
 		},
 		"expiring": both(wire.AppendExpiring(nil)),
 		"offers":   both(wire.AppendOffers(nil)),
@@ -259,29 +260,29 @@ func serverFrames() map[string][2][]byte {
 
 // roomFrames are the events of rooms, as full and as empty as they can be.
 func roomFrames(at *presence.Position) map[string][2][]byte {
-	frame := func(n *presence.RoomNews) []byte {
+	frame := func(n *model.RoomNews) []byte {
 		n.Room = "r"
 		return wire.AppendRoomNews(nil, n)
 	}
-	both := func(n *presence.RoomNews) [2][]byte { return [2][]byte{frame(n), frame(n)} }
+	both := func(n *model.RoomNews) [2][]byte { return [2][]byte{frame(n), frame(n)} }
 	guest, bob := presence.RoomPeer{User: "guest~1", Name: "Sam", Position: at}, presence.RoomPeer{User: "bob"}
-	spots := []presence.Spot{{Key: "k", Name: "n"}, {Key: "l"}}
+	spots := []model.Spot{{Key: "k", Name: "n"}, {Key: "l"}}
 	full, bare := &presence.RoomMessage{N: 1, User: "bob", Name: "Bob", Text: "t", Data: []byte("{}")}, &presence.RoomMessage{N: 2, User: "bob"}
-	view := &presence.RoomView{Peers: []presence.RoomPeer{guest, bob}, Spots: spots, Messages: []*presence.RoomMessage{full, bare}}
+	view := &model.RoomView{Peers: []presence.RoomPeer{guest, bob}, Spots: spots, Messages: []*presence.RoomMessage{full, bare}}
 	kept := *view
 	kept.Absent, kept.Keep, kept.Hidden, kept.Kind = view.Peers, true, true, "trip"
 	return map[string][2][]byte{
-		"roomState":     {frame(&presence.RoomNews{Event: presence.RoomState, State: &kept}), frame(&presence.RoomNews{Event: presence.RoomState, State: view})},
-		"roomPeer":      {frame(&presence.RoomNews{Event: presence.PeerCame, Peer: &guest}), frame(&presence.RoomNews{Event: presence.PeerCame, Peer: &bob})},
-		"roomLeft":      {frame(&presence.RoomNews{Event: presence.PeerLeft, User: "bob", Peer: &guest}), frame(&presence.RoomNews{Event: presence.PeerLeft, User: "bob"})},
-		"roomAbsent":    {frame(&presence.RoomNews{Event: presence.AbsentChanged, Peer: &guest}), frame(&presence.RoomNews{Event: presence.AbsentChanged, Peer: &bob})},
-		"roomPositions": both(&presence.RoomNews{Event: presence.PeersMoved, Positions: []presence.RoomPosition{{User: "ann", Position: at}, {User: "bob"}}}),
-		"roomMessage":   {frame(&presence.RoomNews{Event: presence.RoomSaid, Message: full}), frame(&presence.RoomNews{Event: presence.RoomSaid, Message: bare})},
-		"roomSignalled": both(&presence.RoomNews{Event: presence.RoomSignal, User: "bob", Data: []byte("{}")}),
-		"roomPins":      both(&presence.RoomNews{Event: presence.SpotsChanged, Spots: spots}),
-		"roomMoved":     both(&presence.RoomNews{Event: presence.RoomMoved}),
-		"roomEnding":    both(&presence.RoomNews{Event: presence.RoomEnding}),
-		"roomClosed":    both(&presence.RoomNews{Event: presence.RoomClosed, Why: presence.WhyEnded}),
+		"roomState":     {frame(&model.RoomNews{Event: model.RoomState, State: &kept}), frame(&model.RoomNews{Event: model.RoomState, State: view})},
+		"roomPeer":      {frame(&model.RoomNews{Event: model.PeerCame, Peer: &guest}), frame(&model.RoomNews{Event: model.PeerCame, Peer: &bob})},
+		"roomLeft":      {frame(&model.RoomNews{Event: model.PeerLeft, User: "bob", Peer: &guest}), frame(&model.RoomNews{Event: model.PeerLeft, User: "bob"})},
+		"roomAbsent":    {frame(&model.RoomNews{Event: model.AbsentChanged, Peer: &guest}), frame(&model.RoomNews{Event: model.AbsentChanged, Peer: &bob})},
+		"roomPositions": both(&model.RoomNews{Event: model.PeersMoved, Positions: []model.RoomPosition{{User: "ann", Position: at}, {User: "bob"}}}),
+		"roomMessage":   {frame(&model.RoomNews{Event: model.RoomSaid, Message: full}), frame(&model.RoomNews{Event: model.RoomSaid, Message: bare})},
+		"roomSignalled": both(&model.RoomNews{Event: model.RoomSignal, User: "bob", Data: []byte("{}")}),
+		"roomPins":      both(&model.RoomNews{Event: model.SpotsChanged, Spots: spots}),
+		"roomMoved":     both(&model.RoomNews{Event: model.RoomMoved}),
+		"roomEnding":    both(&model.RoomNews{Event: model.RoomEnding}),
+		"roomClosed":    both(&model.RoomNews{Event: model.RoomClosed, Why: presence.WhyEnded}),
 	}
 }
 
@@ -350,7 +351,7 @@ func TestHT8_AsyncAPITables(t *testing.T) {
 	}
 	require.Equal(t, codes, doc.Components.Messages["error"].Payload.Properties["code"].Enum)
 	var reasons []string
-	for _, r := range presence.Reasons() {
+	for _, r := range model.Reasons() {
 		reasons = append(reasons, r.String())
 	}
 	require.Equal(t, reasons, doc.Components.Schemas["gone"].Properties["reason"].Enum)

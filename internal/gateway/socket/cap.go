@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -103,6 +104,6 @@ func (c *Conn) deflect(user presence.PublicID) bool {
 		return false
 	}
 	hub.metrics.RefusedUpgrades.WithLabelValues("balance").Inc()
-	c.closeFor(rand.N(clusterRetry), presence.Moved, rebalancingReason)
+	c.closeFor(rand.N(clusterRetry), model.Moved, rebalancingReason)
 	return true
 }

@@ -10,15 +10,16 @@ import (
 	"github.com/gobwas/ws"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Close codes of clients, and of connections that end without one.
 const (
-	closeGoingAway presence.CloseCode = 1001
-	closeNoStatus  presence.CloseCode = 1005
-	CloseAbnormal  presence.CloseCode = 1006
+	closeGoingAway model.CloseCode = 1001
+	closeNoStatus  model.CloseCode = 1005
+	CloseAbnormal  model.CloseCode = 1006
 )
 
 // phase is how far a connection has come.
@@ -42,7 +43,7 @@ type Conn struct {
 	net       stream
 	raw       controller   // nil unless net is plain TCP
 	polled    polledStream // nil unless a poller watches net
-	id        presence.ConnID
+	id        model.ConnID
 	since     uint32 // clock of the start, in seconds
 	forwarded bool   // another node proxies the client
 
@@ -68,7 +69,7 @@ type Conn struct {
 type identity struct {
 	user   presence.UserID
 	public presence.PublicID
-	device presence.DeviceID
+	device model.DeviceID
 }
 
 // traffic counts what passes through a connection, and when it last did.
@@ -81,16 +82,16 @@ type traffic struct {
 
 // standing is how far a connection has come, and what its client may do. Conn.mu guards it.
 type standing struct {
-	code   presence.CloseCode // why it ends; 0 = does not
+	code   model.CloseCode // why it ends; 0 = does not
 	phase  phase
 	said   bool // our close frame is written
 	told   bool // the client's close frame has come
 	left   bool // the client closed it first
 	barred bool // some reason to close it has ended the client's rights
 
-	entry  *entrance       // while entering
-	pools  *presence.Pools // of the token; nil = none
-	viewer *linkViewer     // nil unless it watches a follow link; the reading goroutine sets it, and may read it without the lock
+	entry  *entrance    // while entering
+	pools  *model.Pools // of the token; nil = none
+	viewer *linkViewer  // nil unless it watches a follow link; the reading goroutine sets it, and may read it without the lock
 }
 
 // entrance is what a connection needs between connect and the actor's answer.
@@ -124,7 +125,7 @@ func (c *Conn) end(panicked any) {
 	c.mayBlock()
 	if panicked != nil {
 		hub.panicked("reading", panicked)
-		c.close(presence.Internal, "")
+		c.close(model.Internal, "")
 		c.in.discard(c.net) // until the close frame is written and answered, or its time is over
 	}
 	c.mu.Lock()
@@ -152,7 +153,7 @@ func (c *Conn) end(panicked any) {
 	if !c.forwarded { // the entry node counts it
 		hub.metrics.Closed(code)
 	}
-	if hub.crowd.count(hub.open.Add(-1)); cutOff && code == presence.Overloaded {
+	if hub.crowd.count(hub.open.Add(-1)); cutOff && code == model.Overloaded {
 		hub.crowd.note(0)
 	}
 	if c.in.attached() {
@@ -179,13 +180,13 @@ func (c *Conn) count(n int64) {
 // close begins the end: what waits is written, then a close frame with the
 // reason ("" = the code's own sentence), and the client has CloseWithin to
 // answer it.
-func (c *Conn) close(code presence.CloseCode, reason string) {
+func (c *Conn) close(code model.CloseCode, reason string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.closeLocked(code, reason)
 }
 
-func (c *Conn) closeLocked(code presence.CloseCode, reason string) {
+func (c *Conn) closeLocked(code model.CloseCode, reason string) {
 	if c.barred = c.barred || bars(code); c.phase >= closing {
 		return
 	}
@@ -208,7 +209,7 @@ func (c *Conn) closeLocked(code presence.CloseCode, reason string) {
 
 // answerClose deals with the client's close frame: the code goes back, unless
 // ours is on its way already. When both are through the connection ends.
-func (c *Conn) answerClose(code presence.CloseCode) {
+func (c *Conn) answerClose(code model.CloseCode) {
 	c.mayBlock()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -282,7 +283,7 @@ func (c *Conn) alive() bool {
 }
 
 // appendClose appends a close frame; the reason is cut to what fits.
-func appendClose(b []byte, code presence.CloseCode, reason string) []byte {
+func appendClose(b []byte, code model.CloseCode, reason string) []byte {
 	if code == closeNoStatus {
 		return append(b, ws.CompiledClose...)
 	}

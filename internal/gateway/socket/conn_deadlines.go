@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // deadlines are the times, by the hub's clock, at which the pulse must look at a connection.
@@ -51,16 +51,16 @@ func (c *Conn) onPulse(now time.Duration) {
 			c.due.phaseEnd = now + late // the node has stalled, and the message may be waiting
 		}
 		if now >= c.due.phaseEnd {
-			code := presence.ConnectTimeout
+			code := model.ConnectTimeout
 			if c.forwarded { // the client has sent it, and must try again
-				code = presence.Overloaded
+				code = model.Overloaded
 			}
 			c.closeLocked(code, "")
 			return
 		}
 	case entering:
 		if now >= c.due.phaseEnd {
-			c.closeLocked(presence.Overloaded, "")
+			c.closeLocked(model.Overloaded, "")
 			return
 		}
 	case proxied:
@@ -81,17 +81,17 @@ func (c *Conn) pulseOpen(now time.Duration) {
 	}
 	switch {
 	case c.due.leaveAt != 0 && now >= c.due.leaveAt:
-		c.closeLocked(presence.Overloaded, "Some of your fixes could not be stored; connect again and send what was not acknowledged.")
+		c.closeLocked(model.Overloaded, "Some of your fixes could not be stored; connect again and send what was not acknowledged.")
 		return
 	case c.due.expires != 0 && now >= c.due.expires:
-		c.closeLocked(presence.TokenExpired, "")
+		c.closeLocked(model.TokenExpired, "")
 		return
 	case c.due.pinged != 0 && now >= c.due.pinged+cfg.PongWithin:
 		// If it is much later than that the node has stood still, and the answer may wait.
 		if c.in.uploading() { // the pong waits behind a frame, and the client needs a sign of life too
 			c.post(wire.AppendPing)
 		} else if now < c.due.pinged+2*cfg.PongWithin && !c.reading() {
-			c.closeLocked(presence.NoPong, "")
+			c.closeLocked(model.NoPong, "")
 			return
 		}
 		c.due.pinged = now

@@ -3,7 +3,7 @@ package socket
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // Of a client's ack_delay_ms, up to commitShare is spent on a longer group commit, and the rest on
@@ -33,8 +33,8 @@ func (c *Conn) endDelay() {
 }
 
 // noteAlert tracks the SOS calls that the client is told of. The caller holds c.mu.
-func (c *Conn) noteAlert(a *presence.Alert) {
-	if a.Kind != presence.SOSAlert {
+func (c *Conn) noteAlert(a *model.Alert) {
+	if a.Kind != model.SOSAlert {
 		return
 	}
 	if c.out.hadSOS = true; a.User == c.public {

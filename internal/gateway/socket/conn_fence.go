@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -21,7 +22,7 @@ func (h *Hub) Fence() *fence.Fence { return h.cfg.Fence }
 
 // CloseAfterPause has all clients reconnect. Of what they have sent, only protective choices are handled.
 func (h *Hub) CloseAfterPause() {
-	h.conns.each(func(c *Conn) { c.close(presence.Moved, pausedReason) })
+	h.conns.each(func(c *Conn) { c.close(model.Moved, pausedReason) })
 }
 
 // age may be up to a second too high. No socket is opened in the first second after a pause, so
@@ -75,8 +76,8 @@ func (c *Conn) closedFor() (age time.Duration, closed bool) {
 }
 
 // bars reports whether a close code means that the client may do nothing more.
-func bars(code presence.CloseCode) bool {
-	return code >= presence.BadRequest && code < presence.Draining && code != presence.Replaced
+func bars(code model.CloseCode) bool {
+	return code >= model.BadRequest && code < model.Draining && code != model.Replaced
 }
 
 // messageAfterClose carries out a protective choice that is read from a closed connection. It may
@@ -105,7 +106,7 @@ func (c *Conn) refuseStale(f *wire.Frame) (refused bool) {
 	case refused && c.in.attached():
 		c.fail(f, wire.NewError(wire.Unavailable, "", "The server was paused, so this was not carried out; send it again."))
 	case refused:
-		c.reject(f, wire.NewError(wire.Unavailable, "", pausedReason), presence.Overloaded)
+		c.reject(f, wire.NewError(wire.Unavailable, "", pausedReason), model.Overloaded)
 	}
 	return refused
 }

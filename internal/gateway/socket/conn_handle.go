@@ -13,6 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -23,7 +24,7 @@ var decoded = sync.Pool{New: func() any { return new(wire.Frame) }}
 func (c *Conn) message(b []byte) {
 	if up := c.upstream.Load(); up != nil {
 		if c.mayBlock(); !c.trusted() { // the home cannot know how long b has waited
-			c.close(presence.Moved, pausedReason)
+			c.close(model.Moved, pausedReason)
 			return
 		}
 		up.send(ws.OpText, b)
@@ -187,7 +188,7 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 	}
 	done := hub.logins.await(hub.ctx, c.sockets.ports.Live.Behind)
 	if done == nil {
-		c.reject(f, edge.PortError(ports.ErrUnavailable), presence.Overloaded)
+		c.reject(f, edge.PortError(ports.ErrUnavailable), model.Overloaded)
 		return
 	}
 	defer done()
@@ -201,10 +202,10 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 		return
 	case errors.Is(err, ports.ErrNotFound):
 		_ = edge.RefusalsOf(c.sockets.auth).Note(claims.User, c.now(), errors.New("the user did not exist"))
-		c.reject(f, wire.NewError(wire.Unauthorized, "token", "The token is valid, but its user does not exist; ask the operator to create it."), presence.Unauthorized)
+		c.reject(f, wire.NewError(wire.Unauthorized, "token", "The token is valid, but its user does not exist; ask the operator to create it."), model.Unauthorized)
 		return
 	case err != nil:
-		c.reject(f, edge.PortError(err), presence.Overloaded)
+		c.reject(f, edge.PortError(err), model.Overloaded)
 		return
 	}
 	if !c.admit(f, claims, self.Access) || !c.route(f, claims.User, raw) || c.signedOut() {
@@ -229,12 +230,12 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 }
 
 func (c *Conn) rejectToken(f *wire.Frame, err error) {
-	code, end := wire.Unauthorized, presence.Unauthorized
+	code, end := wire.Unauthorized, model.Unauthorized
 	switch {
 	case errors.Is(err, ports.ErrUnavailable):
-		code, end = wire.Unavailable, presence.Overloaded
+		code, end = wire.Unavailable, model.Overloaded
 	case errors.Is(err, edge.ErrExpired):
-		end = presence.TokenExpired
+		end = model.TokenExpired
 	}
 	c.reject(f, wire.NewError(code, "token", err.Error()), end)
 }
@@ -255,7 +256,7 @@ func (c *Conn) arrive(claims edge.Claims, told ports.Self) (changed, inRooms boo
 }
 
 // attach takes the connection for that of a user, whose c.user is known.
-func (c *Conn) attach(user presence.PublicID, device presence.DeviceID) {
+func (c *Conn) attach(user presence.PublicID, device model.DeviceID) {
 	hub := c.sockets.hub
 	c.public, c.device = user, device
 	c.in.most = hub.users.Hold(string(user), hub.clock())
@@ -276,7 +277,7 @@ func (c *Conn) enter(e *entrance) bool {
 }
 
 // reject sends an error and closes.
-func (c *Conn) reject(f *wire.Frame, e *wire.Error, code presence.CloseCode) {
+func (c *Conn) reject(f *wire.Frame, e *wire.Error, code model.CloseCode) {
 	c.fail(f, e)
 	c.close(code, e.Message)
 }
@@ -308,7 +309,7 @@ func (c *Conn) radius(metres float64) (float32, *wire.Error) {
 }
 
 // welcome is the actor's answer to connect. It precedes everything else.
-func (c *Conn) welcome(w *presence.Welcome) {
+func (c *Conn) welcome(w *model.Welcome) {
 	hub := c.sockets.hub
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -354,7 +355,7 @@ func (c *Conn) catchUp(told ports.Self) {
 		return
 	}
 	if !c.catchUpSOS() {
-		c.close(presence.Overloaded, "The active SOS calls could not be read; connect again.")
+		c.close(model.Overloaded, "The active SOS calls could not be read; connect again.")
 		return
 	}
 	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)

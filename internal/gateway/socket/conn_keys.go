@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 type browserKey struct {
@@ -17,7 +17,7 @@ type browserKey struct {
 // is closed when the key is revoked, by both its entry node and its home.
 func (c *Conn) authenticate(token string) (edge.Claims, error) {
 	hub, keys := c.sockets.hub, c.sockets.ports.Keys
-	if keys == nil || !presence.IsDeviceKey(token) {
+	if keys == nil || !model.IsDeviceKey(token) {
 		return c.sockets.auth.User(token, c.now())
 	}
 	c.unwatchKey()
@@ -33,14 +33,14 @@ func (c *Conn) authenticate(token string) (edge.Claims, error) {
 
 // admit checks the user's access, and has the connection closed when the user is locked out.
 // Both the entry node and the home of a proxied connection do so.
-func (c *Conn) admit(f *wire.Frame, claims edge.Claims, access presence.Access) bool {
+func (c *Conn) admit(f *wire.Frame, claims edge.Claims, access model.Access) bool {
 	err := claims.Allowed(access)
 	if err == nil {
 		c.in.pass, err = c.sockets.hub.lockouts.Admit(c.user, claims.Hash, access, c.lockOut)
 	}
 	if err != nil {
 		_ = edge.RefusalsOf(c.sockets.auth).Note(claims.User, c.now(), err)
-		c.reject(f, edge.AccessError(err), presence.Unauthorized)
+		c.reject(f, edge.AccessError(err), model.Unauthorized)
 	}
 	return err == nil
 }
@@ -61,13 +61,13 @@ func (c *Conn) withCredential() context.Context {
 	return c.in.pass.Context(c.sockets.hub.ctx, c.in.key != nil)
 }
 
-func (c *Conn) lockOut(why error) { c.close(presence.Unauthorized, edge.AccessError(why).Message) }
+func (c *Conn) lockOut(why error) { c.close(model.Unauthorized, edge.AccessError(why).Message) }
 
 // signedOut reports whether the connection is closing because its credential has become invalid.
 func (c *Conn) signedOut() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.code == presence.Unauthorized
+	return c.code == model.Unauthorized
 }
 
 func (c *Conn) unwatchKey() {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/followlink"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -60,7 +61,7 @@ func (c *Conn) requireState() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.phase == open && c.viewer.until == 0 {
-		c.closeLocked(presence.Overloaded, notServed)
+		c.closeLocked(model.Overloaded, notServed)
 	}
 }
 
@@ -84,16 +85,16 @@ func (c *Conn) takeFromViewer(f *wire.Frame) (answered bool) {
 }
 
 // ofLink returns what the client is told of an event in a link's room, or nil. The caller holds c.mu.
-func (c *Conn) ofLink(n *presence.RoomNews) *presence.RoomNews {
+func (c *Conn) ofLink(n *model.RoomNews) *model.RoomNews {
 	switch v := c.viewer; {
 	case v == nil: // the sharer
-		if n.Event == presence.RoomState || n.Event == presence.RoomClosed {
-			c.tellMe(&presence.Me{Links: true})
+		if n.Event == model.RoomState || n.Event == model.RoomClosed {
+			c.tellMe(&model.Me{Links: true})
 		}
-	case n.Event == presence.RoomClosed:
-		return &presence.RoomNews{Room: v.room, Event: n.Event, Why: n.Why}
-	case n.Event == presence.PeerLeft && n.User == v.self: // the room has given the seat to another viewer
-		c.closeLocked(presence.Overloaded, notServed)
+	case n.Event == model.RoomClosed:
+		return &model.RoomNews{Room: v.room, Event: n.Event, Why: n.Why}
+	case n.Event == model.PeerLeft && n.User == v.self: // the room has given the seat to another viewer
+		c.closeLocked(model.Overloaded, notServed)
 	default:
 		return v.apply(n)
 	}
@@ -101,9 +102,9 @@ func (c *Conn) ofLink(n *presence.RoomNews) *presence.RoomNews {
 }
 
 // apply lists the sharer among the peers also while offline, so that the viewer learns nothing but positions.
-func (v *linkViewer) apply(n *presence.RoomNews) *presence.RoomNews {
+func (v *linkViewer) apply(n *model.RoomNews) *model.RoomNews {
 	switch n.Event {
-	case presence.RoomState:
+	case model.RoomState:
 		v.until, v.sharer.Position = n.State.Until, nil
 		for _, all := range [...][]presence.RoomPeer{n.State.Absent, n.State.Peers} {
 			for i := range all {
@@ -113,14 +114,14 @@ func (v *linkViewer) apply(n *presence.RoomNews) *presence.RoomNews {
 			}
 		}
 		return v.state()
-	case presence.PeerCame, presence.AbsentChanged:
+	case model.PeerCame, model.AbsentChanged:
 		return v.update(n.Peer)
-	case presence.PeerLeft:
+	case model.PeerLeft:
 		if n.Peer != nil {
 			return v.update(n.Peer)
 		}
 		return v.update(&presence.RoomPeer{User: n.User, Name: v.sharer.Name})
-	case presence.PeersMoved:
+	case model.PeersMoved:
 		for _, p := range n.Positions {
 			if p.User == v.sharer.User {
 				return v.update(&presence.RoomPeer{User: p.User, Name: v.sharer.Name, Position: p.Position})
@@ -130,14 +131,14 @@ func (v *linkViewer) apply(n *presence.RoomNews) *presence.RoomNews {
 	return nil
 }
 
-func (v *linkViewer) state() *presence.RoomNews {
-	return &presence.RoomNews{Room: v.room, Event: presence.RoomState, State: &presence.RoomView{
+func (v *linkViewer) state() *model.RoomNews {
+	return &model.RoomNews{Room: v.room, Event: model.RoomState, State: &model.RoomView{
 		Role: presence.GuestRole, Until: v.until, Capacity: followlink.MaxViewers, Peers: []presence.RoomPeer{v.sharer},
 	}}
 }
 
 // update returns the event for an entry of the room, or nil if the viewer would see no difference.
-func (v *linkViewer) update(p *presence.RoomPeer) *presence.RoomNews {
+func (v *linkViewer) update(p *presence.RoomPeer) *model.RoomNews {
 	if p.User != v.sharer.User || v.until == 0 {
 		return nil
 	}
@@ -149,5 +150,5 @@ func (v *linkViewer) update(p *presence.RoomPeer) *presence.RoomNews {
 	case was == is, was != nil && is != nil && was.At == is.At && was.TS == is.TS && was.Precision == is.Precision:
 		return nil
 	}
-	return &presence.RoomNews{Room: v.room, Event: presence.PeersMoved, Positions: []presence.RoomPosition{{User: p.User, Position: is}}}
+	return &model.RoomNews{Room: v.room, Event: model.PeersMoved, Positions: []model.RoomPosition{{User: p.User, Position: is}}}
 }

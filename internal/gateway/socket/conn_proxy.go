@@ -12,6 +12,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -58,7 +59,7 @@ func (c *Conn) route(f *wire.Frame, user presence.PublicID, connect []byte) (loc
 		}
 		c.rest(redialAfter)
 	}
-	c.reject(f, wire.NewError(wire.Unavailable, "", "The node that serves this user is unavailable; connect again."), presence.Overloaded)
+	c.reject(f, wire.NewError(wire.Unavailable, "", "The node that serves this user is unavailable; connect again."), model.Overloaded)
 	return false
 }
 
@@ -165,11 +166,11 @@ func (c *Conn) relay(up *upstream) {
 		h, payload, err := up.receive()
 		switch {
 		case err != nil:
-			c.close(presence.Overloaded, "The node that served this user is unavailable; connect again.")
+			c.close(model.Overloaded, "The node that served this user is unavailable; connect again.")
 			return
 		case h.OpCode == ws.OpClose:
 			code, reason := ws.ParseCloseFrameData(payload)
-			c.close(presence.CloseCode(code), reason)
+			c.close(model.CloseCode(code), reason)
 			return
 		}
 		c.enqueueWaiting(func(p *pending) { p.events = appendFrame(p.events, h, payload) })

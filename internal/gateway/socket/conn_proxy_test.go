@@ -14,6 +14,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -39,11 +40,11 @@ func proxyStages(t *testing.T, change func(*SocketConfig)) (entry, home *stage) 
 }
 
 func TestProxy_EveryEndReachesBothSides(t *testing.T) {
-	for code, end := range map[presence.CloseCode]func(entry, home *stage){
-		presence.Moved:      func(_, home *stage) { home.hub.Close(home.connID(), presence.Moved) },
-		presence.Overloaded: func(_, home *stage) { home.hub.Stop() },
-		presence.Draining: func(entry, _ *stage) {
-			entry.hub.conns.each(func(c *Conn) { c.closeFor(0, presence.Draining, "test") })
+	for code, end := range map[model.CloseCode]func(entry, home *stage){
+		model.Moved:      func(_, home *stage) { home.hub.Close(home.connID(), model.Moved) },
+		model.Overloaded: func(_, home *stage) { home.hub.Stop() },
+		model.Draining: func(entry, _ *stage) {
+			entry.hub.conns.each(func(c *Conn) { c.closeFor(0, model.Draining, "test") })
 		},
 	} {
 		entry, home := proxyStages(t, func(c *SocketConfig) { c.CloseWithin = edgetest.Patience })
@@ -67,7 +68,7 @@ func TestProxy_AFrozenHomeIsARetryableError(t *testing.T) {
 	c := s.dial()
 	c.send(`{"type":"connect","token":%q}`, s.token("alice", time.Hour))
 	code, _ := c.closed()
-	require.EqualValues(t, presence.Overloaded, code)
+	require.EqualValues(t, model.Overloaded, code)
 }
 
 // Clients give up on 4004, but here it is the entry node that stalls.
@@ -76,7 +77,7 @@ func TestProxy_ALateConnectMessageIsRetryable(t *testing.T) {
 	s.server.Close()
 	s.server = httptest.NewServer(edge.Forwarded(s.server.Config.Handler))
 	code, _ := s.dial().closed()
-	require.EqualValues(t, presence.Overloaded, code)
+	require.EqualValues(t, model.Overloaded, code)
 }
 
 func TestProxy_TheHomeConflatesForASlowClient(t *testing.T) {
@@ -121,7 +122,7 @@ func TestConnected_PrecedesPeople(t *testing.T) {
 		conn.mu.Lock()
 		conn.out.flushing = true // the writer starts late
 		conn.mu.Unlock()
-		conn.welcome(&presence.Welcome{})
+		conn.welcome(&model.Welcome{})
 		conn.push(crowd(1, 0))
 		s.hub.work.Add(1)
 		conn.flush()

@@ -12,8 +12,8 @@ import (
 	"github.com/gobwas/ws"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // readBuffer is how much is read at once. A buffer is held only while part of a
@@ -223,7 +223,7 @@ func (c *Conn) receive() bool {
 	c.sockets.hub.metrics.bytesIn.Add(float64(len(p)))
 	wait, flooded := c.in.flood.Frame(now, c.sockets.hub.cfg.FixesPerS)
 	if flooded {
-		c.close(presence.RateLimited, "")
+		c.close(model.RateLimited, "")
 	} else if wait > 0 {
 		c.rest(wait)
 	}
@@ -234,7 +234,7 @@ func (c *Conn) receive() bool {
 }
 
 // broken closes a connection whose bytes cannot be understood any more.
-func (c *Conn) broken(code presence.CloseCode, reason string) bool {
+func (c *Conn) broken(code model.CloseCode, reason string) bool {
 	c.close(code, reason)
 	c.awaitClose()
 	return false
@@ -281,7 +281,7 @@ func (c *Conn) control(op ws.OpCode, p []byte) bool {
 		if err := ws.CheckCloseFrameData(code, reason); err != nil {
 			return c.broken(wire.CloseProtocol, err.Error())
 		}
-		c.answerClose(presence.CloseCode(code))
+		c.answerClose(model.CloseCode(code))
 	default: // a pong says only that the client lives
 		return true
 	}
@@ -296,7 +296,7 @@ func (c *Conn) control(op ws.OpCode, p []byte) bool {
 // text; a client that sends binary ones is written for something else.
 func (c *Conn) data(h ws.Header, p []byte) bool {
 	if h.OpCode == ws.OpBinary {
-		return c.broken(presence.BadRequest, "Binary messages are not supported; send JSON objects in text frames.")
+		return c.broken(model.BadRequest, "Binary messages are not supported; send JSON objects in text frames.")
 	}
 	if !h.Fin || c.in.inside {
 		c.in.message = append(c.in.message, p...)

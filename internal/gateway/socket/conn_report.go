@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func (c *Conn) takeFix(f *wire.Frame) {
@@ -22,11 +22,11 @@ func (c *Conn) takeFix(f *wire.Frame) {
 }
 
 // batchOf returns a batch that shares one allocation with its only fix.
-func batchOf(fix presence.Fix) *presence.Batch {
+func batchOf(fix model.Fix) *model.Batch {
 	one := &struct {
-		presence.Batch
-		fixes [1]presence.Fix
-	}{fixes: [1]presence.Fix{fix}}
+		model.Batch
+		fixes [1]model.Fix
+	}{fixes: [1]model.Fix{fix}}
 	one.Fixes = one.fixes[:]
 	return &one.Batch
 }
@@ -47,10 +47,10 @@ func (c *Conn) takeFixes(f *wire.Frame) {
 	}
 	now := c.now()
 	check := wire.Checker{Now: edge.Millis(now), SeqRequired: true}
-	fixes := make([]presence.Fix, 0, len(f.Fixes))
+	fixes := make([]model.Fix, 0, len(f.Fixes))
 	for i := range f.Fixes {
 		item := &f.Fixes[i]
-		fix, bad := presence.Fix{}, item.Err
+		fix, bad := model.Fix{}, item.Err
 		if bad == nil {
 			fix, bad = check.Fix(&item.Raw)
 		}
@@ -67,7 +67,7 @@ func (c *Conn) takeFixes(f *wire.Frame) {
 	if len(fixes) == 0 {
 		return
 	}
-	slices.SortStableFunc(fixes, func(a, b presence.Fix) int {
+	slices.SortStableFunc(fixes, func(a, b model.Fix) int {
 		switch {
 		case a.Seq < b.Seq:
 			return -1
@@ -76,7 +76,7 @@ func (c *Conn) takeFixes(f *wire.Frame) {
 		}
 		return 0
 	})
-	c.report(now, &presence.Batch{Fixes: fixes}, f)
+	c.report(now, &model.Batch{Fixes: fixes}, f)
 }
 
 // refuseAll refuses every fix of a report for the same reason.
@@ -91,7 +91,7 @@ func (c *Conn) refuseAll(f *wire.Frame, why *wire.Error) {
 
 // report completes and hands over a batch of fixes in rising seq. The call waits while the node is
 // over its high-water mark.
-func (c *Conn) report(now time.Time, b *presence.Batch, f *wire.Frame) {
+func (c *Conn) report(now time.Time, b *model.Batch, f *wire.Frame) {
 	b.User, b.Device, b.Conn, b.Received, b.More = c.user, c.device, c.id, micros(now), f.More
 	c.mu.Lock()
 	if f.Type == wire.Fix && !f.More {
@@ -111,11 +111,11 @@ func (c *Conn) report(now time.Time, b *presence.Batch, f *wire.Frame) {
 
 // sessionFor returns the session that `connected` names. Another number than before is how a client is
 // asked for its last fix. Sessions are numbered by the clock, so no connection has been told this one.
-func (c *Conn) sessionFor(w *presence.Welcome) presence.Session {
+func (c *Conn) sessionFor(w *model.Welcome) model.Session {
 	if !c.entry.asksForFix {
 		return w.Session
 	}
-	return max(w.Session+1, presence.Session(micros(c.now())))
+	return max(w.Session+1, model.Session(micros(c.now())))
 }
 
 func (c *Conn) takeStill(f *wire.Frame) {
@@ -129,9 +129,9 @@ func (c *Conn) takeStill(f *wire.Frame) {
 			return
 		}
 		c.mayBlock()
-		live.RestAt(&presence.Batch{User: c.user, Device: c.device, Fixes: []presence.Fix{fix}, Conn: c.id, Received: micros(now), Rests: edge.Millis(now)})
+		live.RestAt(&model.Batch{User: c.user, Device: c.device, Fixes: []model.Fix{fix}, Conn: c.id, Received: micros(now), Rests: edge.Millis(now)})
 	case live.MustReconnect(c.user, c.id, c.device):
-		c.close(presence.Overloaded, "The server needs the last fix; connect again.")
+		c.close(model.Overloaded, "The server needs the last fix; connect again.")
 		return
 	case !c.onPoller() || !live.TryRest(c.user, c.id, c.device):
 		c.mayBlock()
@@ -148,7 +148,7 @@ func (c *Conn) takeStill(f *wire.Frame) {
 }
 
 // durable says that the oldest batch that waits is in history.
-func (c *Conn) durable(b *presence.Batch) {
+func (c *Conn) durable(b *model.Batch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.phase == dead {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -18,7 +19,7 @@ type busyRooms struct {
 	resumed atomic.Int64
 }
 
-func (r *busyRooms) Resume(context.Context, presence.UserID, presence.ConnID) error {
+func (r *busyRooms) Resume(context.Context, presence.UserID, model.ConnID) error {
 	if r.resumed.Add(1) == 1 {
 		return ports.ErrUnavailable
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/followlink"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -77,9 +78,9 @@ func (c *Conn) connectGuest(f *wire.Frame, raw []byte, radius float32) {
 	g, err := c.admitGuest(ctx, f)
 	cancel()
 	if err != nil {
-		bad, code := edge.PortError(err), presence.Unauthorized
+		bad, code := edge.PortError(err), model.Unauthorized
 		if bad.Temporary {
-			code = presence.Overloaded
+			code = model.Overloaded
 		}
 		c.reject(f, bad, code)
 		return
@@ -135,7 +136,7 @@ func (c *Conn) joinRooms(all bool) {
 }
 
 // enterRooms reports whether it has succeeded, or the connection has ended.
-func (c *Conn) enterRooms(enter func(context.Context, presence.UserID, presence.ConnID) error) bool {
+func (c *Conn) enterRooms(enter func(context.Context, presence.UserID, model.ConnID) error) bool {
 	hub := c.sockets.hub
 	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
 	defer cancel()
@@ -161,7 +162,7 @@ func mayGuest(t wire.Type) bool {
 
 // held is news of rooms that waits for an answer.
 type held struct {
-	all   []*presence.RoomNews
+	all   []*model.RoomNews
 	bytes int // see roomNews
 }
 
@@ -186,7 +187,7 @@ func (c *Conn) letGo() {
 // forgetRoom drops what the client was to be told of a room that its user has left. All
 // that the room has said is here by then.
 func (c *Conn) forgetRoom(room presence.RoomID) {
-	about := func(n *presence.RoomNews) bool { return n.Room == room }
+	about := func(n *model.RoomNews) bool { return n.Room == room }
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.out.held.all = slices.DeleteFunc(c.out.held.all, about)
@@ -196,7 +197,7 @@ func (c *Conn) forgetRoom(room presence.RoomID) {
 }
 
 // tell queues news of a room.
-func (c *Conn) tell(n *presence.RoomNews) {
+func (c *Conn) tell(n *model.RoomNews) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	h := c.out.held
@@ -211,24 +212,24 @@ func (c *Conn) tell(n *presence.RoomNews) {
 }
 
 func (c *Conn) tooMuchNews() {
-	c.closeLocked(presence.Slow, "The client left too many room events unread; connect again.")
+	c.closeLocked(model.Slow, "The client left too many room events unread; connect again.")
 }
 
-func (c *Conn) tellLocked(n *presence.RoomNews) {
+func (c *Conn) tellLocked(n *model.RoomNews) {
 	if c.phase == open && followlink.Is(n.Room) {
 		n = c.ofLink(n)
 	}
-	if n == nil || c.phase != open || n.Event == presence.PeersMoved && c.out.viewing&background != 0 {
+	if n == nil || c.phase != open || n.Event == model.PeersMoved && c.out.viewing&background != 0 {
 		return
 	}
 	p := c.out.waiting()
 	c.meetPeers(p, n)
 	p.rooms.apply(n)
-	if n.Event == presence.RoomClosed && c.user.Guest() { // there is nothing else for a guest
+	if n.Event == model.RoomClosed && c.user.Guest() { // there is nothing else for a guest
 		var frames int
 		p.events, frames = p.rooms.take(p.events, math.MaxInt)
 		p.count += frames
-		c.closeLocked(presence.Unauthorized, "You are no longer in the room, or it has ended.")
+		c.closeLocked(model.Unauthorized, "You are no longer in the room, or it has ended.")
 		return
 	}
 	if p.rooms.bytes > maxRoomBytes {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -46,7 +47,7 @@ func (c *Conn) catchUpSOS() bool {
 	if c.sockets.ports.SOS == nil {
 		return true
 	}
-	var sent []presence.Alert
+	var sent []model.Alert
 	for round := 0; ; round++ {
 		active, err := c.activeSOS()
 		if err != nil {
@@ -57,7 +58,7 @@ func (c *Conn) catchUpSOS() bool {
 			return true
 		}
 		if round == sosRounds { // a caller on the move may never settle, and the next move is sent live
-			return !slices.ContainsFunc(changes, func(a presence.Alert) bool { return !a.On || !hasSOS(sent, a.User) })
+			return !slices.ContainsFunc(changes, func(a model.Alert) bool { return !a.On || !hasSOS(sent, a.User) })
 		}
 		for i := range changes {
 			c.enqueue(func(p *pending) {
@@ -80,13 +81,13 @@ func (h *Hub) RepeatSOS(users []presence.UserID) {
 			return
 		}
 		if _, found := slices.BinarySearch(users, c.user); found || c.out.hadSOS {
-			c.closeLocked(presence.Overloaded, "Alerts may have been missed; connect again.")
+			c.closeLocked(model.Overloaded, "Alerts may have been missed; connect again.")
 		}
 	})
 }
 
 // activeSOS retries a failed read, within CallWithin in all.
-func (c *Conn) activeSOS() ([]presence.Alert, error) {
+func (c *Conn) activeSOS() ([]model.Alert, error) {
 	hub := c.sockets.hub
 	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
 	defer cancel()
@@ -100,10 +101,10 @@ func (c *Conn) activeSOS() ([]presence.Alert, error) {
 }
 
 // sosChanges returns the alerts that bring a client from sent to active.
-func sosChanges(sent, active []presence.Alert, now presence.Millis) (changes []presence.Alert) {
+func sosChanges(sent, active []model.Alert, now presence.Millis) (changes []model.Alert) {
 	for _, a := range sent {
 		if !hasSOS(active, a.User) {
-			changes = append(changes, presence.Alert{Kind: presence.SOSAlert, User: a.User, TS: now})
+			changes = append(changes, model.Alert{Kind: model.SOSAlert, User: a.User, TS: now})
 		}
 	}
 	for _, a := range active {
@@ -114,6 +115,6 @@ func sosChanges(sent, active []presence.Alert, now presence.Millis) (changes []p
 	return changes
 }
 
-func hasSOS(list []presence.Alert, user presence.PublicID) bool {
-	return slices.ContainsFunc(list, func(a presence.Alert) bool { return a.User == user })
+func hasSOS(list []model.Alert, user presence.PublicID) bool {
+	return slices.ContainsFunc(list, func(a model.Alert) bool { return a.User == user })
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -19,12 +20,12 @@ type stageSOS struct {
 	ports.SOS
 	mu      sync.Mutex
 	reads   int
-	read    func(n int) ([]presence.Alert, error)
+	read    func(n int) ([]model.Alert, error)
 	changes []bool
 	failure error
 }
 
-func (f *stageSOS) PressSOS(context.Context, presence.UserID, presence.DeviceID, ...presence.Fix) (friends, reachable int, err error) {
+func (f *stageSOS) PressSOS(context.Context, presence.UserID, model.DeviceID, ...model.Fix) (friends, reachable int, err error) {
 	friends, err = f.set(true)
 	return friends, 2, err
 }
@@ -38,7 +39,7 @@ func (f *stageSOS) set(on bool) (int, error) {
 	return 3, f.failure
 }
 
-func (f *stageSOS) ActiveSOS(context.Context, presence.UserID) ([]presence.Alert, error) {
+func (f *stageSOS) ActiveSOS(context.Context, presence.UserID) ([]model.Alert, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.read == nil {
@@ -59,8 +60,8 @@ func newSOSStage(t *testing.T, sos *stageSOS, more ...func(*SocketPorts)) *stage
 	return s
 }
 
-func sosOf(user presence.PublicID, ts int) presence.Alert {
-	return presence.Alert{Kind: presence.SOSAlert, User: user, On: true, Since: 1, TS: presence.Millis(ts)}
+func sosOf(user presence.PublicID, ts int) model.Alert {
+	return model.Alert{Kind: model.SOSAlert, User: user, On: true, Since: 1, TS: presence.Millis(ts)}
 }
 
 // caughtUp returns the sos frames that precede the answer to a first message.
@@ -110,7 +111,7 @@ func (guestRooms) Guest(context.Context, string, string, string) (ports.Guest, e
 	return ports.Guest{ID: presence.FirstGuest, User: "guest~1", Room: "r"}, nil
 }
 
-func (guestRooms) Attached(context.Context, presence.UserID, presence.ConnID) error { return nil }
+func (guestRooms) Attached(context.Context, presence.UserID, model.ConnID) error { return nil }
 
 func TestSOS_GuestsAreForbidden(t *testing.T) {
 	c := newSOSStage(t, &stageSOS{}, func(p *SocketPorts) { p.Rooms = guestRooms{} }).dial()
@@ -121,7 +122,7 @@ func TestSOS_GuestsAreForbidden(t *testing.T) {
 }
 
 func TestSOS_PeoplePrecedeAlerts(t *testing.T) {
-	s := newSOSStage(t, &stageSOS{read: func(int) ([]presence.Alert, error) { return []presence.Alert{sosOf("eve", 1)}, nil }})
+	s := newSOSStage(t, &stageSOS{read: func(int) ([]model.Alert, error) { return []model.Alert{sosOf("eve", 1)}, nil }})
 	s.people.cards = map[presence.PublicID]presence.Card{"bob": {Name: "Bob"}, "ann": {Name: "Ann"}, "eve": {Name: "Eve"}}
 	c := s.connected("ann")
 	expect := func(kind, user string) {
@@ -129,14 +130,14 @@ func TestSOS_PeoplePrecedeAlerts(t *testing.T) {
 		require.Subset(t, c.read(), message{"type": kind, "user": user})
 	}
 	expect("sos", "eve")
-	for _, a := range []presence.Alert{{Kind: presence.PlaceAlert, User: "bob", Place: "gym"}, sosOf("ann", 1)} {
-		s.hub.Notify(s.connID(), presence.Notice{Kind: presence.Alerted, User: a.User, Alert: &a})
+	for _, a := range []model.Alert{{Kind: model.PlaceAlert, User: "bob", Place: "gym"}, sosOf("ann", 1)} {
+		s.hub.Notify(s.connID(), model.Notice{Kind: model.Alerted, User: a.User, Alert: &a})
 		expect(a.Kind.String(), string(a.User))
 	}
 }
 
 func TestGW21_SOSCatchUp(t *testing.T) {
-	type list = []presence.Alert
+	type list = []model.Alert
 	bob, eve := sosOf("bob", 1), sosOf("eve", 1)
 	for name, c := range map[string]struct {
 		reads []list // the last one repeats
@@ -162,23 +163,23 @@ func (noRequests) Attached(context.Context, presence.UserID, ports.Self) error {
 }
 
 func TestGW21_SOSCatchUpSurvivesFailures(t *testing.T) {
-	s := newSOSStage(t, &stageSOS{read: func(n int) ([]presence.Alert, error) {
+	s := newSOSStage(t, &stageSOS{read: func(n int) ([]model.Alert, error) {
 		if n == 0 {
 			return nil, ports.ErrUnavailable
 		}
-		return []presence.Alert{sosOf("bob", 1)}, nil
+		return []model.Alert{sosOf("bob", 1)}, nil
 	}}, func(p *SocketPorts) { p.Accounts = noRequests{p.Accounts} })
 	require.Equal(t, []string{"bob true"}, s.connected("ann").caughtUp())
 }
 
 func TestGW21_SOSThatCannotBeKnownCloses(t *testing.T) {
-	for name, read := range map[string]func(int) ([]presence.Alert, error){
-		"fails":         func(int) ([]presence.Alert, error) { return nil, ports.ErrUnavailable },
-		"never settles": func(n int) ([]presence.Alert, error) { return []presence.Alert{sosOf("bob", 1)}[n%2:], nil },
+	for name, read := range map[string]func(int) ([]model.Alert, error){
+		"fails":         func(int) ([]model.Alert, error) { return nil, ports.ErrUnavailable },
+		"never settles": func(n int) ([]model.Alert, error) { return []model.Alert{sosOf("bob", 1)}[n%2:], nil },
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, _ := newSOSStage(t, &stageSOS{read: read}).connected("ann").closed()
-			require.EqualValues(t, presence.Overloaded, code)
+			require.EqualValues(t, model.Overloaded, code)
 		})
 	}
 }

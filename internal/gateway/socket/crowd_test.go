@@ -14,6 +14,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -65,19 +66,19 @@ type cutOffLive struct {
 	cutOff chan bool
 }
 
-func (l cutOffLive) Detach(presence.UserID, presence.ConnID) { l.cutOff <- false }
-func (l cutOffLive) CutOff(presence.UserID, presence.ConnID) { l.cutOff <- true }
+func (l cutOffLive) Detach(presence.UserID, model.ConnID) { l.cutOff <- false }
+func (l cutOffLive) CutOff(presence.UserID, model.ConnID) { l.cutOff <- true }
 
 func TestWhichClosesCutAClientOff(t *testing.T) {
 	for _, c := range []struct {
-		code                      presence.CloseCode
+		code                      model.CloseCode
 		byClient, cutOff, crowded bool
 	}{
 		{code: 1000, byClient: true},
-		{code: presence.Overloaded, byClient: true},
-		{code: presence.Unauthorized},
-		{code: presence.NoPong, cutOff: true},
-		{code: presence.Overloaded, cutOff: true, crowded: true},
+		{code: model.Overloaded, byClient: true},
+		{code: model.Unauthorized},
+		{code: model.NoPong, cutOff: true},
+		{code: model.Overloaded, cutOff: true, crowded: true},
 	} {
 		cutOff := make(chan bool, 1)
 		s := newStageWith(t, nil, func(p *SocketPorts) { p.Live = cutOffLive{p.Live, cutOff} })
@@ -107,7 +108,7 @@ func TestAFullLoginQueueTellsClientsWhenToReturn(t *testing.T) {
 	require.NoError(t, err)
 	require.JSONEq(t, `{"type":"drain","retry_after_ms":1000,"reason":"The server is busy."}`, string(frame))
 	_, _, err = ws.Read(t.Context())
-	require.EqualValues(t, presence.Overloaded, websocket.CloseStatus(err))
+	require.EqualValues(t, model.Overloaded, websocket.CloseStatus(err))
 	own, _ := s.hub.crowd.Until()
 	require.Greater(t, own.Sub(began), time.Second, "the grace period begins at the return")
 }

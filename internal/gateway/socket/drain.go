@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Drain sends every client away: each is told when to come back, at random over
@@ -57,7 +57,7 @@ func (h *Hub) sendRest(reason string) {
 		h.crowd.note(window) // their users stay online meanwhile
 	}
 	for _, c := range rest {
-		c.closeFor(rand.N(max(window, clusterRetry)), presence.Draining, reason)
+		c.closeFor(rand.N(max(window, clusterRetry)), model.Draining, reason)
 	}
 }
 
@@ -72,7 +72,7 @@ func (h *Hub) sendAway(reason string, retry time.Duration, next func(left int) b
 		if c.alive() && !next(len(all)-i) {
 			break
 		}
-		c.closeFor(time.Duration(rand.Int64N(int64(max(retry, 0))+1)), presence.Draining, reason)
+		c.closeFor(time.Duration(rand.Int64N(int64(max(retry, 0))+1)), model.Draining, reason)
 	}
 }
 
@@ -89,7 +89,7 @@ func (h *Hub) Shed(n int, next func() bool) (asked int) {
 		if asked == n || !next() {
 			break
 		}
-		c.close(presence.Moved, rebalancingReason)
+		c.close(model.Moved, rebalancingReason)
 		asked++
 	}
 	return asked
@@ -163,14 +163,14 @@ func (h *Hub) waitEmpty(ctx context.Context, reason string) {
 		}
 		h.conns.each(func(c *Conn) {
 			if c.alive() {
-				c.closeFor(0, presence.Draining, reason)
+				c.closeFor(0, model.Draining, reason)
 			}
 		})
 	}
 }
 
 // closeFor tells the client when to come back, and closes.
-func (c *Conn) closeFor(retry time.Duration, code presence.CloseCode, reason string) {
+func (c *Conn) closeFor(retry time.Duration, code model.CloseCode, reason string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.post(func(b []byte) []byte { return wire.AppendDrain(b, retry.Milliseconds(), reason) })

@@ -1,8 +1,8 @@
 package socket
 
 import (
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func (c *Conn) takeFar(f *wire.Frame) {
@@ -21,7 +21,7 @@ func (c *Conn) takeFar(f *wire.Frame) {
 
 // pushFar queues a change of the far friends, conflated like the near view. The caller
 // holds c.mu.
-func (c *Conn) pushFar(p *pending, change *presence.Change) {
+func (c *Conn) pushFar(p *pending, change *model.Change) {
 	for i := range change.Near {
 		if change.Full || change.Near[i].Entered {
 			c.out.meet(p, change.Near[i].Position.User)
@@ -37,11 +37,11 @@ func (c *Conn) pushFar(p *pending, change *presence.Change) {
 }
 
 // takeFarPage returns the entries of the next `far` frame, or nil. The caller holds c.mu.
-func (c *Conn) takeFarPage(p *pending) *presence.Change {
+func (c *Conn) takeFarPage(p *pending) *model.Change {
 	if p.far == nil {
 		return nil
 	}
-	page := new(presence.Change)
+	page := new(model.Change)
 	page.Full, page.Near, page.Gone = p.far.take(wire.PageEntries, nil, nil)
 	if p.far.empty() {
 		p.far = nil
@@ -51,6 +51,6 @@ func (c *Conn) takeFarPage(p *pending) *presence.Change {
 	return page
 }
 
-func (f *batch) far(page *presence.Change) {
+func (f *batch) far(page *model.Change) {
 	f.buf = appendText(f.buf, func(b []byte) []byte { return wire.AppendFar(b, page.Full, page.Near, page.Gone) })
 }

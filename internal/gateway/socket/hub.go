@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/sys/stack"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -110,7 +111,7 @@ func (h *Hub) Len() int { return int(h.open.Load()) }
 func (h *Hub) Clients() int { return int(h.clients.Load()) }
 
 // Welcome tells a connection that its user's actor has taken it.
-func (h *Hub) Welcome(conn presence.ConnID, w *presence.Welcome) {
+func (h *Hub) Welcome(conn model.ConnID, w *model.Welcome) {
 	if c, ok := h.conns.get(conn); ok {
 		c.welcome(w)
 	}
@@ -118,28 +119,28 @@ func (h *Hub) Welcome(conn presence.ConnID, w *presence.Welcome) {
 
 // Push changes the view of a connection. The newest of each friend is kept
 // until the client reads it.
-func (h *Hub) Push(conn presence.ConnID, change *presence.Change) {
+func (h *Hub) Push(conn model.ConnID, change *model.Change) {
 	if c, ok := h.conns.get(conn); ok {
 		c.push(change)
 	}
 }
 
 // Notify tells a connection of something that happened between two users.
-func (h *Hub) Notify(conn presence.ConnID, n presence.Notice) {
+func (h *Hub) Notify(conn model.ConnID, n model.Notice) {
 	if c, ok := h.conns.get(conn); ok {
 		c.notify(n)
 	}
 }
 
 // Close ends a connection.
-func (h *Hub) Close(conn presence.ConnID, code presence.CloseCode) {
+func (h *Hub) Close(conn model.ConnID, code model.CloseCode) {
 	if c, ok := h.conns.get(conn); ok {
 		c.close(code, "")
 	}
 }
 
 // Durable acknowledges a batch: all of it is in history.
-func (h *Hub) Durable(b *presence.Batch) {
+func (h *Hub) Durable(b *model.Batch) {
 	h.metrics.AckSeconds.Observe(float64(micros(h.cfg.Now())-b.Received) / 1e6)
 	if w, ok := h.waiters.get(b.Conn); ok {
 		w.settle(nil)
@@ -151,7 +152,7 @@ func (h *Hub) Durable(b *presence.Batch) {
 // Lost says that a batch will not be in history. Its connection gets no ack any
 // more: the client keeps what is not acknowledged, and sends it again after
 // Recovered has made it reconnect.
-func (h *Hub) Lost(b *presence.Batch) {
+func (h *Hub) Lost(b *model.Batch) {
 	h.metrics.lost.Inc()
 	if w, ok := h.waiters.get(b.Conn); ok {
 		w.settle(ErrLost)
@@ -208,14 +209,14 @@ type registry[T any] struct{ shards [64]registryShard[T] }
 
 type registryShard[T any] struct {
 	mu sync.RWMutex
-	m  map[presence.ConnID]T
+	m  map[model.ConnID]T
 }
 
-func (r *registry[T]) shard(id presence.ConnID) *registryShard[T] {
-	return &r.shards[id%presence.ConnID(len(r.shards))]
+func (r *registry[T]) shard(id model.ConnID) *registryShard[T] {
+	return &r.shards[id%model.ConnID(len(r.shards))]
 }
 
-func (r *registry[T]) get(id presence.ConnID) (T, bool) {
+func (r *registry[T]) get(id model.ConnID) (T, bool) {
 	s := r.shard(id)
 	s.mu.RLock()
 	v, ok := s.m[id]
@@ -223,18 +224,18 @@ func (r *registry[T]) get(id presence.ConnID) (T, bool) {
 	return v, ok
 }
 
-func (r *registry[T]) put(id presence.ConnID, v T) {
+func (r *registry[T]) put(id model.ConnID, v T) {
 	s := r.shard(id)
 	s.mu.Lock()
 	if s.m == nil {
-		s.m = make(map[presence.ConnID]T)
+		s.m = make(map[model.ConnID]T)
 	}
 	s.m[id] = v
 	s.mu.Unlock()
 }
 
 // take removes id and reports whether it was there.
-func (r *registry[T]) take(id presence.ConnID) bool {
+func (r *registry[T]) take(id model.ConnID) bool {
 	s := r.shard(id)
 	s.mu.Lock()
 	_, ok := s.m[id]

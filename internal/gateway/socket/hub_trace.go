@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -38,8 +39,8 @@ type trace struct {
 	user  presence.PublicID
 	looks int // guarded by all.mu
 
-	mu    sync.Mutex                // held before the mu of a connection
-	conns map[presence.ConnID]*Conn // those that note; each leaves when it ends
+	mu    sync.Mutex             // held before the mu of a connection
+	conns map[model.ConnID]*Conn // those that note; each leaves when it ends
 
 	noting sync.Mutex // held after it: guards what follows
 	notes  [traceNotes]TraceNote
@@ -50,7 +51,7 @@ type trace struct {
 type TraceNote struct {
 	N    int             `json:"n"` // counts up from 1, with gaps where more came than are kept
 	At   presence.Millis `json:"at"`
-	Conn presence.ConnID `json:"conn"` // 0 = none: it came over HTTP
+	Conn model.ConnID    `json:"conn"` // 0 = none: it came over HTTP
 	In   bool            `json:"in"`   // from the client
 	Type string          `json:"type"`
 	Note string          `json:"note"` // how many, or which code; often ""
@@ -66,7 +67,7 @@ func (a *traces) begin(user presence.PublicID) *trace {
 	a.shown.Set(float64(a.open.Add(1)))
 	t := a.byUser[user]
 	if t == nil {
-		t = &trace{all: a, user: user, conns: map[presence.ConnID]*Conn{}}
+		t = &trace{all: a, user: user, conns: map[model.ConnID]*Conn{}}
 		if a.byUser == nil {
 			a.byUser = map[presence.PublicID]*trace{}
 		}
@@ -232,16 +233,16 @@ func viewNote(full bool, near, gone int) string {
 
 // ConnLook is one connection of a traced user.
 type ConnLook struct {
-	Conn      presence.ConnID   `json:"conn"`
-	Device    presence.DeviceID `json:"device"`
-	Since     presence.Millis   `json:"since"`
-	Heard     presence.Millis   `json:"heard"` // the last frame of the client
-	FramesIn  uint32            `json:"frames_in"`
-	FramesOut uint32            `json:"frames_out"`
-	BytesOut  int64             `json:"bytes_out"`
-	Queue     int               `json:"queue"`  // what waits to be written: answers, an ack, friends
-	Pinged    bool              `json:"pinged"` // a ping waits for its answer
-	Closing   bool              `json:"closing"`
+	Conn      model.ConnID    `json:"conn"`
+	Device    model.DeviceID  `json:"device"`
+	Since     presence.Millis `json:"since"`
+	Heard     presence.Millis `json:"heard"` // the last frame of the client
+	FramesIn  uint32          `json:"frames_in"`
+	FramesOut uint32          `json:"frames_out"`
+	BytesOut  int64           `json:"bytes_out"`
+	Queue     int             `json:"queue"`  // what waits to be written: answers, an ack, friends
+	Pinged    bool            `json:"pinged"` // a ping waits for its answer
+	Closing   bool            `json:"closing"`
 }
 
 // look tells about those of a user's devices that are connected, and makes them
@@ -258,7 +259,7 @@ func (h *Hub) look(t *trace, devices []ports.DeviceLook) []ConnLook {
 	return looks
 }
 
-func (c *Conn) look(device presence.DeviceID) ConnLook {
+func (c *Conn) look(device model.DeviceID) ConnLook {
 	hub := c.sockets.hub
 	c.mu.Lock()
 	defer c.mu.Unlock()

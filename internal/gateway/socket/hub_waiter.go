@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // ErrLost says that a batch will not become durable. It is an ErrUnavailable.
@@ -19,20 +19,20 @@ func (*lostError) Is(target error) bool { return target == ports.ErrUnavailable 
 // ID to the batch, report the batch, Wait, and Close.
 type Waiter struct {
 	hub  *Hub
-	id   presence.ConnID
+	id   model.ConnID
 	done chan error
 }
 
 // Await returns a new waiter. The caller must Close it.
 func (h *Hub) Await() *Waiter {
-	w := &Waiter{hub: h, id: presence.FirstWaiter + presence.ConnID(h.waiterIDs.Add(1)), done: make(chan error, 1)}
+	w := &Waiter{hub: h, id: model.FirstWaiter + model.ConnID(h.waiterIDs.Add(1)), done: make(chan error, 1)}
 	h.waiters.put(w.id, w)
 	h.metrics.waiters.Inc()
 	return w
 }
 
 // ID goes into Batch.Conn.
-func (w *Waiter) ID() presence.ConnID { return w.id }
+func (w *Waiter) ID() model.ConnID { return w.id }
 
 // Wait returns nil once the batch is durable, ErrLost if it never will be, or
 // the error of ctx, after which the batch may still become durable.

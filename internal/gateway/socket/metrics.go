@@ -6,8 +6,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Metrics are the figures of the WebSocket side. No label holds anything
@@ -59,7 +59,7 @@ func NewMetrics(reg prometheus.Registerer) (*Metrics, error) {
 	for reason := range UpgradeSentences {
 		m.RefusedUpgrades.WithLabelValues(reason)
 	}
-	for _, code := range append([]presence.CloseCode{closeGoingAway, closeNoStatus, CloseAbnormal}, wire.CloseCodes()...) {
+	for _, code := range append([]model.CloseCode{closeGoingAway, closeNoStatus, CloseAbnormal}, wire.CloseCodes()...) {
 		m.closes.WithLabelValues(strconv.Itoa(int(code)))
 	}
 	m.closes.WithLabelValues("other")
@@ -87,13 +87,13 @@ func byCode(v *prometheus.CounterVec) []prometheus.Counter {
 
 // Closed counts the end of a connection. Codes that Kith does not know count as
 // one, so that no client can add label values.
-func (m *Metrics) Closed(code presence.CloseCode) {
+func (m *Metrics) Closed(code model.CloseCode) {
 	label := "other"
 	if _, known := wire.CloseInfo(code); known || code == closeGoingAway || code == closeNoStatus || code == CloseAbnormal {
 		label = strconv.Itoa(int(code))
 	}
 	m.closes.WithLabelValues(label).Inc()
-	if code == presence.Slow {
+	if code == model.Slow {
 		m.slow.Inc()
 	}
 }

@@ -17,15 +17,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // TestGW17_APanicWhileWritingEndsOneConnection: what breaks is the view of one
 // client, in the goroutine that encodes it.
 func TestGW17_APanicWhileWritingEndsOneConnection(t *testing.T) {
-	for name, broken := range map[string]*presence.Change{
-		"near": {Near: []presence.Near{{Position: &presence.Position{User: "eve", Precision: 200}}}},
-		"gone": {Gone: []presence.Gone{{User: "eve", Reason: 200}}},
+	for name, broken := range map[string]*model.Change{
+		"near": {Near: []model.Near{{Position: &presence.Position{User: "eve", Precision: 200}}}},
+		"gone": {Gone: []model.Gone{{User: "eve", Reason: 200}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStage(t, nil)

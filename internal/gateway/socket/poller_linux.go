@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 const (
@@ -116,7 +116,7 @@ func (ps pollers) adopt(c *Conn, tcp *net.TCPConn) bool {
 	if err != nil {
 		return false
 	}
-	if ps[c.id%presence.ConnID(len(ps))].watch(fd, c.id) != nil {
+	if ps[c.id%model.ConnID(len(ps))].watch(fd, c.id) != nil {
 		_ = unix.Close(fd)
 		return false
 	}
@@ -128,7 +128,7 @@ func (ps pollers) adopt(c *Conn, tcp *net.TCPConn) bool {
 
 // watch registers fd until it is closed. Events carry the connection's id, which is never
 // reused, so a late event cannot reach the next owner of the descriptor's number.
-func (p *poller) watch(fd int, id presence.ConnID) (err error) {
+func (p *poller) watch(fd int, id model.ConnID) (err error) {
 	event := unix.EpollEvent{Events: readEvents | writeEvents | unix.EPOLLET, Fd: int32(id), Pad: int32(id >> 32)}
 	if closed := p.raw.Control(func(uintptr) { err = unix.EpollCtl(p.epoll, unix.EPOLL_CTL_ADD, fd, &event) }); closed != nil {
 		return closed
@@ -145,7 +145,7 @@ func (p *poller) run() {
 		}
 		event := p.ready[0]
 		p.ready = p.ready[1:]
-		if c, ok := p.conns.get(presence.ConnID(uint32(event.Fd)) | presence.ConnID(event.Pad)<<32); ok {
+		if c, ok := p.conns.get(model.ConnID(uint32(event.Fd)) | model.ConnID(event.Pad)<<32); ok {
 			c.net.(*descriptor).onEvent(event.Events, s)
 		}
 	}

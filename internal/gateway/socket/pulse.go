@@ -4,8 +4,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // pulse is the node's one timing wheel for connections: pings, deadlines and
@@ -75,7 +75,7 @@ func (c *Conn) wakeUp(now time.Duration) {
 		if v := recover(); v != nil {
 			c.sockets.hub.panicked("pulse", v)
 			if c.alive() {
-				c.close(presence.Internal, "")
+				c.close(model.Internal, "")
 			} else { // it was closed already, and that went wrong
 				_ = c.net.Close()
 			}

@@ -12,8 +12,8 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Subprotocol is what clients may ask for; none is the same.
@@ -90,7 +90,7 @@ func (s *Sockets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		retry := s.hub.logins.retryAfter()
 		s.hub.crowd.note(retry)
 		s.hub.metrics.RefusedUpgrades.WithLabelValues("rate").Inc()
-		c.closeFor(retry, presence.Overloaded, "The server is busy.")
+		c.closeFor(retry, model.Overloaded, "The server is busy.")
 	case LoginsQueued(s.hub):
 		s.hub.crowd.note(0)
 	}
@@ -217,7 +217,7 @@ func (s *Sockets) adopt(nc net.Conn, early []byte, forwarded bool) *Conn {
 	}
 	s.prepare(nc)
 	now := hub.clock()
-	c := &Conn{sockets: s, net: nc, id: presence.ConnID(hub.connIDs.Add(1)), since: uint32(now / time.Second)}
+	c := &Conn{sockets: s, net: nc, id: model.ConnID(hub.connIDs.Add(1)), since: uint32(now / time.Second)}
 	c.spoke.conn, c.forwarded, c.due.phaseEnd = c, forwarded, now+hub.cfg.ConnectWithin
 	c.useDescriptor()
 	c.in.give(early)

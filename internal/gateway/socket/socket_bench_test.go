@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -165,7 +166,7 @@ func BenchmarkPush(b *testing.B) {
 	s.live.durable = true
 	nc := s.rawClients(b, 1)[0]
 	id := s.connID()
-	change := &presence.Change{Near: []presence.Near{near("bob", 120, false)}}
+	change := &model.Change{Near: []model.Near{near("bob", 120, false)}}
 	r := bufio.NewReader(nc)
 	b.ReportAllocs()
 	for b.Loop() {

@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func samples(t *testing.T, h prometheus.Collector) uint64 {
@@ -42,9 +42,9 @@ func TestGW16_MetricsCountAndHoldNothingOfUsers(t *testing.T) {
 	c.readType("ack")
 	require.Zero(t, testutil.ToFloat64(m.waitingAcks))
 	p := near("bob-the-secret", 5, false)
-	s.hub.Push(s.connID(), &presence.Change{Near: []presence.Near{p}})
+	s.hub.Push(s.connID(), &model.Change{Near: []model.Near{p}})
 	c.readType("friends")
-	s.hub.Push(s.connID(), &presence.Change{Near: []presence.Near{p}})
+	s.hub.Push(s.connID(), &model.Change{Near: []model.Near{p}})
 	c.readType("friends")
 	require.EqualValues(t, 1, samples(t, m.AckSeconds))
 	s.eventually("push latency", func() bool { return samples(t, m.PushSeconds) == 1 })
@@ -123,7 +123,7 @@ func TestGW17_StopEndsEverything(t *testing.T) {
 	s.eventually("none is left", func() bool { return s.hub.Len() == 0 })
 	c.closed()
 	waits.closed()
-	s.hub.Push(1, &presence.Change{Full: true}) // nobody is there
+	s.hub.Push(1, &model.Change{Full: true}) // nobody is there
 	require.Nil(t, NewSockets(s.hub, SocketPorts{Readiness: s.ready}, s.auth).adopt(nil, nil, false))
 }
 
@@ -152,9 +152,9 @@ func TestGW9_ChangesAreGatheredIfSoSet(t *testing.T) {
 	for began := time.Now(); gathered < 3; {
 		require.Less(t, time.Since(began), edgetest.Patience)
 		time.Sleep(4 * time.Millisecond) // on one core, the previous write may not have returned
-		s.hub.Push(s.connID(), &presence.Change{Near: []presence.Near{near("bob", 1, true)}})
+		s.hub.Push(s.connID(), &model.Change{Near: []model.Near{near("bob", 1, true)}})
 		time.Sleep(4 * time.Millisecond) // by then it would be written
-		s.hub.Push(s.connID(), &presence.Change{Near: []presence.Near{near("carol", 1, true)}})
+		s.hub.Push(s.connID(), &model.Change{Near: []model.Near{near("carol", 1, true)}})
 		if got := len(c.readType("friends")["near"].([]any)); got == 2 {
 			gathered++
 		} else {
@@ -171,7 +171,7 @@ func TestGW9_OnlyACloseFrameThatWaitsPreventsGathering(t *testing.T) {
 			(&Conn{out: output{pending: &pending{final: final}}}).gather(wait)
 			return time.Since(began)
 		}
-		frame := appendClose(nil, presence.Draining, "")
+		frame := appendClose(nil, model.Draining, "")
 		require.Equal(t, wait, waited(nil))
 		require.Zero(t, waited(frame))
 		require.Equal(t, wait, waited(frame[:0]), "the pool keeps the buffer of an earlier connection's frame")

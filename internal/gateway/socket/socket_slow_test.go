@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -31,8 +32,8 @@ func (s *stage) connectRaw(user presence.PublicID, receive int) net.Conn {
 }
 
 // crowd is a change in which n friends have moved.
-func crowd(n, round int) *presence.Change {
-	c := &presence.Change{Near: make([]presence.Near, n)}
+func crowd(n, round int) *model.Change {
+	c := &model.Change{Near: make([]model.Near, n)}
 	for i := range c.Near {
 		c.Near[i] = near(presence.PublicID(fmt.Sprintf("friend%d", i)), float32(round), round == 0)
 		c.Near[i].Position.TS = presence.Millis(round)
@@ -178,7 +179,7 @@ func TestGW15_TooManyUnreadNotices(t *testing.T) {
 	began := time.Now()
 	for i := 0; s.hub.Len() == 1; i++ {
 		require.Less(t, time.Since(began), edgetest.Patience)
-		s.hub.Notify(id, presence.Notice{Kind: presence.Requested, User: "bob"})
+		s.hub.Notify(id, model.Notice{Kind: model.Requested, User: "bob"})
 		if i%100 == 0 {
 			time.Sleep(time.Millisecond)
 		}

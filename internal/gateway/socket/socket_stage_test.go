@@ -23,6 +23,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -208,7 +209,7 @@ func (c *client) closed() (int, string) {
 }
 
 // connID is the id of the connection that was attached last.
-func (s *stage) connID() presence.ConnID {
+func (s *stage) connID() model.ConnID {
 	s.live.mu.Lock()
 	defer s.live.mu.Unlock()
 	return s.live.lastConn
@@ -225,8 +226,8 @@ type stageLive struct {
 	hub      *Hub
 	mu       sync.Mutex
 	calls    []string
-	batches  []*presence.Batch
-	lastConn presence.ConnID
+	batches  []*model.Batch
+	lastConn model.ConnID
 	mute     bool          // no Welcome
 	durable  bool          // every batch is durable at once
 	hold     chan struct{} // Report waits for it
@@ -252,36 +253,36 @@ func (l *stageLive) forget() {
 	l.mu.Unlock()
 }
 
-func (l *stageLive) reported() []*presence.Batch {
+func (l *stageLive) reported() []*model.Batch {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return append([]*presence.Batch(nil), l.batches...)
+	return append([]*model.Batch(nil), l.batches...)
 }
 
-func (l *stageLive) Attach(user presence.UserID, conn presence.ConnID, device presence.DeviceID, radius float32) {
+func (l *stageLive) Attach(user presence.UserID, conn model.ConnID, device model.DeviceID, radius float32) {
 	l.note("attach %d %s %.0f", user, device, radius)
 	l.mu.Lock()
 	l.lastConn = conn
 	mute := l.mute
 	l.mu.Unlock()
 	if !mute {
-		l.hub.Welcome(conn, &presence.Welcome{Session: 77, Radius: 8047, ExitRadius: presence.ExitRadius(8047)})
+		l.hub.Welcome(conn, &model.Welcome{Session: 77, Radius: 8047, ExitRadius: model.ExitRadius(8047)})
 	}
 }
 
-func (l *stageLive) Detach(user presence.UserID, _ presence.ConnID) { l.note("detach %d", user) }
+func (l *stageLive) Detach(user presence.UserID, _ model.ConnID) { l.note("detach %d", user) }
 
-func (l *stageLive) CutOff(user presence.UserID, conn presence.ConnID) { l.Detach(user, conn) }
+func (l *stageLive) CutOff(user presence.UserID, conn model.ConnID) { l.Detach(user, conn) }
 
-func (*stageLive) Behind() bool                                                       { return false }
-func (*stageLive) Hurry()                                                             {}
-func (*stageLive) AskForFix(presence.UserID, presence.ConnID, presence.DeviceID) bool { return false }
+func (*stageLive) Behind() bool                                                 { return false }
+func (*stageLive) Hurry()                                                       {}
+func (*stageLive) AskForFix(presence.UserID, model.ConnID, model.DeviceID) bool { return false }
 
-func (*stageLive) MustReconnect(presence.UserID, presence.ConnID, presence.DeviceID) bool {
+func (*stageLive) MustReconnect(presence.UserID, model.ConnID, model.DeviceID) bool {
 	return false
 }
 
-func (l *stageLive) Report(b *presence.Batch) {
+func (l *stageLive) Report(b *model.Batch) {
 	l.mu.Lock()
 	hold, durable := l.hold, l.durable
 	l.mu.Unlock()
@@ -302,7 +303,7 @@ func (l *stageLive) overloaded() bool {
 	return l.hold != nil
 }
 
-func (l *stageLive) TryReport(b *presence.Batch) bool {
+func (l *stageLive) TryReport(b *model.Batch) bool {
 	if l.explode.Swap(false) {
 		panic("stage")
 	}
@@ -314,7 +315,7 @@ func (l *stageLive) TryReport(b *presence.Batch) bool {
 	return true
 }
 
-func (l *stageLive) TryRest(user presence.UserID, conn presence.ConnID, device presence.DeviceID) bool {
+func (l *stageLive) TryRest(user presence.UserID, conn model.ConnID, device model.DeviceID) bool {
 	if l.overloaded() {
 		return false
 	}
@@ -323,13 +324,13 @@ func (l *stageLive) TryRest(user presence.UserID, conn presence.ConnID, device p
 	return true
 }
 
-func (l *stageLive) Rest(user presence.UserID, _ presence.ConnID, device presence.DeviceID) {
+func (l *stageLive) Rest(user presence.UserID, _ model.ConnID, device model.DeviceID) {
 	l.note("rest %d %s", user, device)
 }
 
-func (l *stageLive) SetRadius(user presence.UserID, conn presence.ConnID, radius float32) {
+func (l *stageLive) SetRadius(user presence.UserID, conn model.ConnID, radius float32) {
 	l.note("radius %d %.0f", user, radius)
-	l.hub.Push(conn, &presence.Change{Full: true})
+	l.hub.Push(conn, &model.Change{Full: true})
 }
 
 // stageAccounts knows users by name, and fails as it is told to.
@@ -340,7 +341,7 @@ type stageAccounts struct {
 	failure  error
 	unknown  map[presence.PublicID]bool
 	ids      map[presence.PublicID]presence.UserID
-	requests []presence.Notice
+	requests []model.Notice
 	self     ports.Self // everybody's
 	told     ports.Self // by the last connected
 	cards    map[presence.PublicID]presence.Card
@@ -415,18 +416,18 @@ func (a *stageAccounts) Attached(_ context.Context, _ presence.UserID, told port
 	return nil
 }
 
-func (a *stageAccounts) CardsFor(_ context.Context, _ presence.UserID, users []presence.PublicID) (all []presence.Person, err error) {
+func (a *stageAccounts) CardsFor(_ context.Context, _ presence.UserID, users []presence.PublicID) (all []model.Person, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, user := range users {
 		if card, ok := a.cards[user]; ok {
-			all = append(all, presence.Person{User: user, Card: card})
+			all = append(all, model.Person{User: user, Card: card})
 		}
 	}
 	return all, a.nameless
 }
 
-func (a *stageAccounts) Requests(ctx context.Context, user presence.UserID) ([]presence.Notice, error) {
+func (a *stageAccounts) Requests(ctx context.Context, user presence.UserID) ([]model.Notice, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.requests, nil

@@ -19,16 +19,17 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
 
-func near(user presence.PublicID, metres float32, entered bool) presence.Near {
+func near(user presence.PublicID, metres float32, entered bool) model.Near {
 	at, err := geo.FromDegrees(59.3, 18.1)
 	if err != nil {
 		panic(err)
 	}
-	return presence.Near{
+	return model.Near{
 		Position: &presence.Position{
 			User: user, At: at, TS: 1_700_000_000_000, Accuracy: 5, Speed: presence.Unset(),
 			Heading: presence.Unset(), Battery: presence.Unset(), Born: micros(time.Now()),
@@ -39,7 +40,7 @@ func near(user presence.PublicID, metres float32, entered bool) presence.Near {
 
 func TestGW1_ConnectedComesFirst(t *testing.T) {
 	s := newStage(t, nil)
-	s.people.requests = []presence.Notice{{Kind: presence.Requested, User: "carol"}}
+	s.people.requests = []model.Notice{{Kind: model.Requested, User: "carol"}}
 	c := s.dial()
 	c.send(`{"type":"connect","id":"c1","token":%q,"device":"phone","radius_m":500}`, s.token("alice", time.Hour))
 	m := c.read()
@@ -152,7 +153,7 @@ func TestGW4_FixesReachTheActorSortedAndAreAcknowledged(t *testing.T) {
 	require.Len(t, got[1].Fixes, 2)
 	require.EqualValues(t, 9, got[1].Fixes[0].Seq)
 	require.EqualValues(t, 12, got[1].LastSeq())
-	require.Equal(t, presence.DefaultDevice, got[1].Device)
+	require.Equal(t, model.DefaultDevice, got[1].Device)
 	require.NotZero(t, got[1].Received)
 
 	c.send(`{"type":"fixes","fixes":[{"lat":91,"lng":2,"seq":13}]}`)
@@ -188,8 +189,8 @@ func TestGW5_Waiters(t *testing.T) {
 	s := newStage(t, nil)
 	a, b := s.hub.Await(), s.hub.Await()
 	require.NotEqual(t, a.ID(), b.ID())
-	s.hub.Durable(&presence.Batch{Conn: a.ID()})
-	s.hub.Lost(&presence.Batch{Conn: b.ID()})
+	s.hub.Durable(&model.Batch{Conn: a.ID()})
+	s.hub.Lost(&model.Batch{Conn: b.ID()})
 	require.NoError(t, a.Wait(t.Context()))
 	err := b.Wait(t.Context())
 	require.ErrorIs(t, err, ErrLost)
@@ -197,7 +198,7 @@ func TestGW5_Waiters(t *testing.T) {
 	a.Close()
 	a.Close()
 	b.Close()
-	s.hub.Durable(&presence.Batch{Conn: a.ID()}) // nobody is there any more
+	s.hub.Durable(&model.Batch{Conn: a.ID()}) // nobody is there any more
 }
 
 func TestGW6_CallsToTheAccounts(t *testing.T) {
@@ -301,7 +302,7 @@ func TestGW8_ClosedAsItIsAdopted(t *testing.T) {
 	defer stop()
 	closing.Go(func() {
 		for ctx.Err() == nil {
-			s.hub.conns.each(func(c *Conn) { c.close(presence.Draining, "") })
+			s.hub.conns.each(func(c *Conn) { c.close(model.Draining, "") })
 		}
 	})
 	for range 100 {
@@ -336,41 +337,41 @@ func TestGW9_PushesAndNotices(t *testing.T) {
 	s := newStage(t, nil)
 	c := s.connected("alice")
 	id := s.connID()
-	s.hub.Notify(id, presence.Notice{Kind: presence.Requested, User: "carol"})
+	s.hub.Notify(id, model.Notice{Kind: model.Requested, User: "carol"})
 	require.Equal(t, message{"type": "request", "user": "carol"}, c.read())
-	s.hub.Push(id, &presence.Change{Full: true, Near: []presence.Near{near("bob", 12.34, true)}})
+	s.hub.Push(id, &model.Change{Full: true, Near: []model.Near{near("bob", 12.34, true)}})
 	m := c.read()
 	require.Equal(t, "friends", m["type"])
 	require.Equal(t, true, m["full"])
 	v := m["v"].(float64)
-	s.hub.Push(id, &presence.Change{Gone: []presence.Gone{{User: "bob", Reason: presence.Away}}})
+	s.hub.Push(id, &model.Change{Gone: []model.Gone{{User: "bob", Reason: model.Away}}})
 	m = c.read()
 	require.Greater(t, m["v"], v)
 	require.Equal(t, []any{map[string]any{"user": "bob", "reason": "away"}}, m["gone"])
-	s.hub.Notify(id, presence.Notice{Kind: presence.Accepted, User: "bob"})
+	s.hub.Notify(id, model.Notice{Kind: model.Accepted, User: "bob"})
 	require.Equal(t, message{"type": "friend", "user": "bob", "op": "accepted"}, c.read())
-	s.hub.Close(id, presence.Replaced)
+	s.hub.Close(id, model.Replaced)
 	code, reason := c.closed()
 	require.Equal(t, 4003, code)
 	require.NotEmpty(t, reason)
-	s.hub.Push(id, &presence.Change{Full: true}) // gone: nothing happens
+	s.hub.Push(id, &model.Change{Full: true}) // gone: nothing happens
 }
 
 func TestGW9_MeIsTheNewestOfEachRow(t *testing.T) {
 	s := newStage(t, nil)
-	s.people.self.Share = presence.Share{Mode: presence.None, Until: 1_900_000_000_000, Then: presence.Area}
+	s.people.self.Share = model.Share{Mode: presence.None, Until: 1_900_000_000_000, Then: presence.Area}
 	c := s.dial()
 	c.send(`{"type":"connect","token":%q}`, s.token("alice", time.Hour))
 	require.Equal(t, map[string]any{"mode": "none", "until": 1.9e12, "then": "area"}, c.read()["share"])
 	id := s.connID()
-	tell := func(me *presence.Me) { s.hub.Notify(id, presence.Notice{Kind: presence.Changed, Me: me}) }
-	tell(&presence.Me{Share: &presence.Share{Mode: presence.Area}})
+	tell := func(me *model.Me) { s.hub.Notify(id, model.Notice{Kind: model.Changed, Me: me}) }
+	tell(&model.Me{Share: &model.Share{Mode: presence.Area}})
 	require.Equal(t, message{"type": "me", "share": map[string]any{"mode": "area"}}, c.read())
 
 	conn, _ := s.hub.conns.get(id)
 	conn.mu.Lock() // as if the client did not read
 	for i := range 5 * maxEvents {
-		conn.tellMe(&presence.Me{Rows: []presence.Row{{User: "bob", List: presence.Asking, Removed: i%2 == 1}, {User: presence.PublicID(fmt.Sprintf("u%d", i)), List: presence.Friends}}})
+		conn.tellMe(&model.Me{Rows: []model.Row{{User: "bob", List: model.Asking, Removed: i%2 == 1}, {User: presence.PublicID(fmt.Sprintf("u%d", i)), List: model.Friends}}})
 	}
 	conn.mu.Unlock()
 	first := c.read()

@@ -3,8 +3,8 @@ package socket
 import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func (c *Conn) takeStrangers(f *wire.Frame) {
@@ -21,7 +21,7 @@ func (c *Conn) takeStrangers(f *wire.Frame) {
 	ctx, cancel := c.choice(f)
 	defer cancel()
 	c.mu.Lock()
-	var pools presence.Pools
+	var pools model.Pools
 	if c.pools != nil {
 		pools = *c.pools
 	}
@@ -62,13 +62,13 @@ func (c *Conn) strangerSide() int {
 // lookout is what a client knows of strangers.
 type lookout struct {
 	version uint64
-	known   *presence.Lookout // nil = nothing; in the background, the newest instead
+	known   *model.Lookout // nil = nothing; in the background, the newest instead
 
 	// The actor ends the list twice if the change log brings it an opt-out before the request
 	// does. The client gets one frame, after the answer.
-	storing bool              // a request is being stored
-	early   *presence.Lookout // the end of the list, if it came meanwhile
-	owed    bool              // no frame has followed the answer to an opt-out yet
+	storing bool           // a request is being stored
+	early   *model.Lookout // the end of the list, if it came meanwhile
+	owed    bool           // no frame has followed the answer to an opt-out yet
 }
 
 // strangerState returns o.lookout, which it creates if necessary.
@@ -81,7 +81,7 @@ func (o *output) strangerState() *lookout {
 
 // tellStrangers queues what the user is shown of strangers; of several only the last is
 // sent. The caller holds c.mu.
-func (c *Conn) tellStrangers(l *presence.Lookout) {
+func (c *Conn) tellStrangers(l *model.Lookout) {
 	if s := c.out.lookout; s != nil && s.storing && l != nil {
 		if !l.On {
 			s.early = l
@@ -110,7 +110,7 @@ func (c *Conn) takeLookout(f *batch, p *pending) {
 	}
 	c.out.lookout.version++
 	c.out.lookout.owed = false
-	near, gone := l.Near, []presence.StrangerID(nil)
+	near, gone := l.Near, []model.StrangerID(nil)
 	if !full {
 		near, gone = changedStrangers(before.Near, l.Near)
 	}
@@ -123,8 +123,8 @@ func (c *Conn) takeLookout(f *batch, p *pending) {
 }
 
 // changedStrangers returns who is new in is, or not as in was, and who has left.
-func changedStrangers(was, is []presence.Stranger) (near []presence.Stranger, gone []presence.StrangerID) {
-	known := make(map[presence.StrangerID]presence.Stranger, len(was))
+func changedStrangers(was, is []model.Stranger) (near []model.Stranger, gone []model.StrangerID) {
+	known := make(map[model.StrangerID]model.Stranger, len(was))
 	for _, s := range was {
 		known[s.ID] = s
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -48,7 +49,7 @@ type TraceBody struct {
 	User        presence.PublicID `json:"user"`
 	At          presence.Millis   `json:"at"`
 	State       string            `json:"state"` // "live", "idle", "stale", "offline"
-	Session     presence.Session  `json:"session"`
+	Session     model.Session     `json:"session"`
 	Heard       presence.Millis   `json:"heard"` // the last report; 0 = never
 	RadiusM     float32           `json:"radius_m"`
 	Connections []ConnLook        `json:"connections"`
@@ -60,11 +61,11 @@ type TraceBody struct {
 
 // DeviceBody is one device of a user.
 type DeviceBody struct {
-	Device presence.DeviceID `json:"device"`
-	Conn   presence.ConnID   `json:"conn"`     // 0 = not connected
-	Last   presence.Millis   `json:"last_fix"` // 0 = none
-	Leads  bool              `json:"leads"`    // the user's position follows it
-	Rule   string            `json:"rule"`     // the rule that has let it lead, or has last refused it; "" = none has
+	Device model.DeviceID  `json:"device"`
+	Conn   model.ConnID    `json:"conn"`     // 0 = not connected
+	Last   presence.Millis `json:"last_fix"` // 0 = none
+	Leads  bool            `json:"leads"`    // the user's position follows it
+	Rule   string          `json:"rule"`     // the rule that has let it lead, or has last refused it; "" = none has
 }
 
 // StandingsBody is a user's friends.

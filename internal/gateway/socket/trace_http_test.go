@@ -16,6 +16,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -91,7 +92,7 @@ func (a *traces) of(user presence.PublicID) *trace {
 }
 
 // joined are the connections that a trace notes.
-func (t *trace) joined() map[presence.ConnID]*Conn {
+func (t *trace) joined() map[model.ConnID]*Conn {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return maps.Clone(t.conns)
@@ -131,7 +132,7 @@ func TestTR1_ATraceShowsMessagesWithoutWhatIsInThem(t *testing.T) {
 	c.readType("ack")
 	c.send(`{"type":"nonsense"}`)
 	c.readType("error")
-	l.hub.Push(conn, &presence.Change{Near: []presence.Near{near("bob", 5, true)}, Gone: []presence.Gone{{User: "cy"}}})
+	l.hub.Push(conn, &model.Change{Near: []model.Near{near("bob", 5, true)}, Gone: []model.Gone{{User: "cy"}}})
 	c.readType("friends")
 	l.users.Set(func() {
 		l.users.User.Devices = []ports.DeviceLook{{Device: "phone", Conn: conn, Last: 5}, {Device: "watch"}}
@@ -146,7 +147,7 @@ func TestTR1_ATraceShowsMessagesWithoutWhatIsInThem(t *testing.T) {
 	require.Equal(t, []StandingBody{{User: "bob", Standing: "near", Share: "exact", Heard: 88}}, b.Friends.List)
 	require.Equal(t, []DeviceBody{{Device: "phone", Conn: conn, Last: 5}, {Device: "watch"}}, b.Devices)
 	is := b.Connections[0]
-	require.Equal(t, presence.DeviceID("phone"), is.Device)
+	require.Equal(t, model.DeviceID("phone"), is.Device)
 	require.EqualValues(t, 5, is.FramesIn, "connect, and what followed")
 	require.EqualValues(t, 6, is.FramesOut)
 	require.Positive(t, is.BytesOut)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -51,8 +52,8 @@ type pending struct {
 	acks      bool    // ack is to be sent
 	unmet     []unmet // whom what waits shows, and the client has not met
 	news      news
-	strangers *presence.Lookout // nil = there is nothing new
-	self      *presence.Self    // likewise
+	strangers *model.Lookout // nil = there is nothing new
+	self      *model.Self    // likewise
 	rooms     roomNews
 	view      view
 	far       *view         // nil = nothing waits
@@ -153,7 +154,7 @@ func (c *Conn) post(build func([]byte) []byte) {
 	}
 	p := c.out.waiting()
 	if p.count >= maxEvents {
-		c.closeLocked(presence.Slow, "The client left more than 64 replies and notices unread.")
+		c.closeLocked(model.Slow, "The client left more than 64 replies and notices unread.")
 		return
 	}
 	c.event(p, build)
@@ -219,7 +220,7 @@ func (c *Conn) hasRoom(p *pending) bool {
 	return p.count < maxEvents
 }
 
-func (c *Conn) push(change *presence.Change) {
+func (c *Conn) push(change *model.Change) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.phase != open {
@@ -248,7 +249,7 @@ func (c *Conn) push(change *presence.Change) {
 }
 
 // pushNear queues a change of the view. The caller holds c.mu.
-func (c *Conn) pushNear(p *pending, change *presence.Change) {
+func (c *Conn) pushNear(p *pending, change *model.Change) {
 	for i := range change.Near {
 		if change.Full || change.Near[i].Entered {
 			c.out.meet(p, change.Near[i].Position.User)
@@ -259,20 +260,20 @@ func (c *Conn) pushNear(p *pending, change *presence.Change) {
 	}
 }
 
-func (c *Conn) notify(n presence.Notice) {
+func (c *Conn) notify(n model.Notice) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
 	case c.phase != open:
-	case n.Kind == presence.Changed:
+	case n.Kind == model.Changed:
 		c.tellMe(n.Me)
-	case n.Kind == presence.Renamed:
+	case n.Kind == model.Renamed:
 		c.meetAgain(n.User)
-	case n.Kind == presence.Looked:
+	case n.Kind == model.Looked:
 		c.tellStrangers(n.Lookout)
-	case n.Kind == presence.Offered:
+	case n.Kind == model.Offered:
 		c.post(wire.AppendOffers)
-	case n.Kind == presence.Alerted:
+	case n.Kind == model.Alerted:
 		c.noteAlert(n.Alert)
 		c.out.meet(c.out.waiting(), n.Alert.User)
 		c.post(func(b []byte) []byte { return wire.AppendAlert(b, n.Alert) })
@@ -298,8 +299,8 @@ func (c *Conn) acknowledge(seq uint64) {
 // batch is what a flush has taken to write.
 type batch struct {
 	buf   []byte
-	near  []presence.Near
-	gone  []presence.Gone
+	near  []model.Near
+	gone  []model.Gone
 	fresh []presence.Micros // when what nobody was told before had arrived
 	final bool
 
@@ -351,7 +352,7 @@ func (c *Conn) stopFlush() {
 		c.out.pending.makeRoom()
 		c.out.pending = nil
 	}
-	c.closeLocked(presence.Internal, "")
+	c.closeLocked(model.Internal, "")
 }
 
 // gather waits for more changes of the view, unless something else waits too.
@@ -406,7 +407,7 @@ type page struct {
 	version uint64
 	unmet   []unmet // come before all else
 
-	far *presence.Change // follows the view; nil = none
+	far *model.Change // follows the view; nil = none
 }
 
 func (c *Conn) takeWaiting(f *batch) (took page) {
@@ -557,7 +558,7 @@ func (c *Conn) write(b []byte) bool {
 		}
 		taken = now
 		if !again || hub.cfg.Now().Sub(moved) >= hub.cfg.StallAfter {
-			c.stopWriting(presence.Slow)
+			c.stopWriting(model.Slow)
 			return false
 		}
 		_ = c.net.SetWriteDeadline(hub.cfg.Now().Add(look))
@@ -566,7 +567,7 @@ func (c *Conn) write(b []byte) bool {
 
 // stopWriting ends a connection that cannot be written to. No close frame can
 // follow, since a frame may be half written.
-func (c *Conn) stopWriting(code presence.CloseCode) {
+func (c *Conn) stopWriting(code model.CloseCode) {
 	c.mu.Lock()
 	if c.phase < closing {
 		c.code = code

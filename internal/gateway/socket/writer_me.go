@@ -3,6 +3,7 @@ package socket
 import (
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -18,20 +19,20 @@ const maxGreetings = 256
 // news is what a client does not know yet of its user's own settings and people:
 // the newest of each.
 type news struct {
-	presence.Me
+	model.Me
 	index map[rowKey]int // of Rows
 }
 
 type rowKey struct {
 	user presence.PublicID
-	list presence.Relation
+	list model.Relation
 }
 
 func (n *news) empty() bool {
-	return n.Share == nil && n.Card == presence.CardChange{} && len(n.Rows) == 0 && !n.Links && !n.SignedIn && !n.Introduced && len(n.Greetings) == 0
+	return n.Share == nil && n.Card == model.CardChange{} && len(n.Rows) == 0 && !n.Links && !n.SignedIn && !n.Introduced && len(n.Greetings) == 0
 }
 
-func (n *news) apply(m *presence.Me) {
+func (n *news) apply(m *model.Me) {
 	n.SignedIn, n.Introduced = n.SignedIn || m.SignedIn, n.Introduced || m.Introduced
 	if m.Share != nil {
 		n.Share = m.Share
@@ -69,7 +70,7 @@ func (n *news) take(b []byte) (_ []byte, frames int) {
 		page, rest := n.Me, n.Rows[min(len(n.Rows), wire.PageEntries):]
 		page.Rows = n.Rows[:len(n.Rows)-len(rest)]
 		b = appendText(b, func(b []byte) []byte { return wire.AppendMe(b, &page) })
-		n.Me = presence.Me{Rows: rest}
+		n.Me = model.Me{Rows: rest}
 		frames++
 	}
 	*n = news{}
@@ -78,7 +79,7 @@ func (n *news) take(b []byte) (_ []byte, frames int) {
 
 // tellMe queues what has changed of the user's own settings and people. The caller
 // holds c.mu.
-func (c *Conn) tellMe(m *presence.Me) {
+func (c *Conn) tellMe(m *model.Me) {
 	p := c.out.waiting()
 	p.news.apply(m)
 	for i := range m.Rows {
@@ -87,7 +88,7 @@ func (c *Conn) tellMe(m *presence.Me) {
 		}
 	}
 	if len(p.news.Rows) > maxRows {
-		c.closeLocked(presence.Slow, "The client left too many friend list updates unread.")
+		c.closeLocked(model.Slow, "The client left too many friend list updates unread.")
 		return
 	}
 	c.wake()

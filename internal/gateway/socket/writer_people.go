@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -61,12 +62,12 @@ func (c *Conn) meetAgain(user presence.PublicID) {
 func (c *Conn) introduce(f *batch, all []unmet) {
 	hub := c.sockets.hub
 	var users []presence.PublicID
-	var known []presence.Person
+	var known []model.Person
 	for _, u := range all {
 		if u.card == nil {
 			users = append(users, u.user)
 		} else if *u.card != (presence.Card{}) {
-			known = append(known, presence.Person{User: u.user, Card: *u.card})
+			known = append(known, model.Person{User: u.user, Card: *u.card})
 		}
 	}
 	if !hub.named() {
@@ -83,8 +84,8 @@ func (c *Conn) introduce(f *batch, all []unmet) {
 	}
 	people = append(people, known...)
 	for _, u := range all {
-		if u.again && !slices.ContainsFunc(people, func(p presence.Person) bool { return p.User == u.user }) {
-			people = append(people, presence.Person{User: u.user})
+		if u.again && !slices.ContainsFunc(people, func(p model.Person) bool { return p.User == u.user }) {
+			people = append(people, model.Person{User: u.user})
 		}
 	}
 	if len(people) == 0 {

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,9 +22,9 @@ func TestGW11_NamesComeBeforeWhomTheyName(t *testing.T) {
 	require.Equal(t, "Alice", c.read()["name"])
 	id := s.connID()
 	near := func(full, entered bool, users ...presence.PublicID) {
-		change := &presence.Change{Full: full}
+		change := &model.Change{Full: full}
 		for _, user := range users {
-			change.Near = append(change.Near, presence.Near{Position: &presence.Position{User: user}, Entered: entered})
+			change.Near = append(change.Near, model.Near{Position: &presence.Position{User: user}, Entered: entered})
 		}
 		s.hub.Push(id, change)
 	}
@@ -37,7 +38,7 @@ func TestGW11_NamesComeBeforeWhomTheyName(t *testing.T) {
 		near(full, full, "bob")
 		require.Equal(t, "friends", c.read()["type"], "bob is known")
 	}
-	s.hub.Notify(id, presence.Notice{Kind: presence.Requested, User: "eve"})
+	s.hub.Notify(id, model.Notice{Kind: model.Requested, User: "eve"})
 	for {
 		m := c.read()
 		if m["type"] == "people" {
@@ -51,7 +52,7 @@ func TestGW11_NamesComeBeforeWhomTheyName(t *testing.T) {
 	s.people.mu.Lock()
 	delete(s.people.cards, "bob")
 	s.people.mu.Unlock()
-	s.hub.Notify(id, presence.Notice{Kind: presence.Renamed, User: "bob"})
+	s.hub.Notify(id, model.Notice{Kind: model.Renamed, User: "bob"})
 	people(map[string]any{"user": "bob"})
 
 	// Without the database friends are shown all the same, and their names follow.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // singleWriter returns a stage on which one blocked writer would stall every connection.
@@ -27,7 +27,7 @@ func TestWriterPool_AFullSocketDelaysNobodyElse(t *testing.T) {
 	slow, slowID := s.connectRaw("alice", 4096), s.connID()
 	bob, bobID := s.connected("bob"), s.connID()
 	data := `"` + strings.Repeat("0123456789", 6000) + `"`
-	s.hub.Tell(slowID, &presence.RoomNews{Event: presence.RoomSignal, Room: "r", User: "bob", Data: []byte(data)})
+	s.hub.Tell(slowID, &model.RoomNews{Event: model.RoomSignal, Room: "r", User: "bob", Data: []byte(data)})
 	s.hub.Push(bobID, crowd(1, 1))
 	require.Len(t, bob.readType("friends")["near"], 1)
 	require.Contains(t, nextButPing(t, slow), data, "the blocking path continues a partial write")

@@ -3,6 +3,7 @@ package socket
 import (
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -14,7 +15,7 @@ const maxRoomBytes = 4 << 20
 // roomNews is what a client does not know yet of its rooms: what happened, in order, and
 // after it the newest position of each who moved.
 type roomNews struct {
-	events []*presence.RoomNews
+	events []*model.RoomNews
 	bytes  int // of events, about
 	moves  []moves
 }
@@ -22,23 +23,23 @@ type roomNews struct {
 // moves are the positions of one room.
 type moves struct {
 	room  presence.RoomID
-	only  *presence.RoomNews // all of them, as others are told too; or nil
-	peers []presence.RoomPosition
+	only  *model.RoomNews // all of them, as others are told too; or nil
+	peers []model.RoomPosition
 	index map[presence.PublicID]int // of peers
 }
 
 func (r *roomNews) empty() bool { return len(r.events) == 0 && len(r.moves) == 0 }
 
-func (r *roomNews) apply(n *presence.RoomNews) {
+func (r *roomNews) apply(n *model.RoomNews) {
 	switch n.Event {
-	case presence.PeersMoved:
+	case model.PeersMoved:
 		r.move(n)
 		return
-	case presence.RoomState, presence.RoomMoved, presence.RoomClosed: // these say it all
+	case model.RoomState, model.RoomMoved, model.RoomClosed: // these say it all
 		r.moves = slices.DeleteFunc(r.moves, func(m moves) bool { return m.room == n.Room })
-	case presence.PeerLeft:
+	case model.PeerLeft:
 		r.still(n.Room, n.User)
-	case presence.PeerCame:
+	case model.PeerCame:
 		r.still(n.Room, n.Peer.User)
 	}
 	r.events = append(r.events, n)
@@ -46,7 +47,7 @@ func (r *roomNews) apply(n *presence.RoomNews) {
 }
 
 // sizeOf is about how many bytes n holds that no other news of its room holds.
-func sizeOf(n *presence.RoomNews) int {
+func sizeOf(n *model.RoomNews) int {
 	size := 256 + len(n.Data) + 160*len(n.Positions)
 	if n.State != nil {
 		size += 64*(len(n.State.Peers)+len(n.State.Absent)) + 8*len(n.State.Messages)
@@ -59,7 +60,7 @@ func sizeOf(n *presence.RoomNews) int {
 
 // forget drops what is about a room.
 func (r *roomNews) forget(room presence.RoomID) {
-	r.events = slices.DeleteFunc(r.events, func(n *presence.RoomNews) bool {
+	r.events = slices.DeleteFunc(r.events, func(n *model.RoomNews) bool {
 		if n.Room == room {
 			r.bytes -= sizeOf(n)
 		}
@@ -78,7 +79,7 @@ func (r *roomNews) find(room presence.RoomID) *moves {
 }
 
 // move keeps the newest position of each.
-func (r *roomNews) move(n *presence.RoomNews) {
+func (r *roomNews) move(n *model.RoomNews) {
 	m := r.find(n.Room)
 	if m == nil {
 		r.moves = append(r.moves, moves{room: n.Room, only: n})
@@ -102,7 +103,7 @@ func (m *moves) open() {
 	m.only = nil
 }
 
-func (m *moves) put(p presence.RoomPosition) {
+func (m *moves) put(p model.RoomPosition) {
 	if i, ok := m.index[p.User]; ok {
 		m.peers[i] = p
 		return
@@ -163,7 +164,7 @@ func (r *roomNews) take(b []byte, most int) (_ []byte, frames int) {
 
 // meetPeers has the client told who those are whom n shows for the first time. Who a guest
 // is stands in n itself. The caller holds c.mu.
-func (c *Conn) meetPeers(p *pending, n *presence.RoomNews) {
+func (c *Conn) meetPeers(p *pending, n *model.RoomNews) {
 	meet := func(user presence.PublicID) {
 		if !user.Guest() {
 			c.out.meet(p, user)
@@ -176,11 +177,11 @@ func (c *Conn) meetPeers(p *pending, n *presence.RoomNews) {
 		}
 	}
 	switch n.Event {
-	case presence.PeerCame:
+	case model.PeerCame:
 		meet(n.Peer.User)
-	case presence.AbsentChanged:
+	case model.AbsentChanged:
 		meetAbsent(n.Peer)
-	case presence.RoomState:
+	case model.RoomState:
 		for i := range n.State.Peers {
 			meet(n.State.Peers[i].User)
 		}
@@ -194,7 +195,7 @@ func (c *Conn) meetPeers(p *pending, n *presence.RoomNews) {
 }
 
 // Tell tells a connection the news of a room.
-func (h *Hub) Tell(conn presence.ConnID, n *presence.RoomNews) {
+func (h *Hub) Tell(conn model.ConnID, n *model.RoomNews) {
 	if c, ok := h.conns.get(conn); ok {
 		c.tell(n)
 	}

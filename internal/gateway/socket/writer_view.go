@@ -1,6 +1,7 @@
 package socket
 
 import (
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -18,8 +19,8 @@ type view struct {
 // entry is one friend.
 type entry struct {
 	user  presence.PublicID
-	near  presence.Near // Position nil: gone, or nothing to tell
-	gone  presence.Gone
+	near  model.Near // Position nil: gone, or nothing to tell
+	gone  model.Gone
 	what  uint8 // tellNothing, tellNear, tellGone
 	known bool  // the client has this friend in its view
 }
@@ -45,7 +46,7 @@ func (v *view) reset() {
 }
 
 // apply merges a change, and returns how many entries it made unnecessary.
-func (v *view) apply(c *presence.Change) (conflated int) {
+func (v *view) apply(c *model.Change) (conflated int) {
 	entered := map[presence.PublicID]bool(nil)
 	if c.Full {
 		entered, conflated = v.unsaidEntries()
@@ -78,7 +79,7 @@ func (v *view) unsaidEntries() (entered map[presence.PublicID]bool, waiting int)
 	return entered, v.waiting
 }
 
-func (v *view) near(n *presence.Near) (conflated int) {
+func (v *view) near(n *model.Near) (conflated int) {
 	e := v.find(n.Position.User)
 	if e == nil {
 		known := !v.full && !n.Entered
@@ -92,7 +93,7 @@ func (v *view) near(n *presence.Near) (conflated int) {
 	return conflated
 }
 
-func (v *view) gone(g presence.Gone) (conflated int) {
+func (v *view) gone(g model.Gone) (conflated int) {
 	e := v.find(g.User)
 	if e == nil {
 		if !v.full { // a full view without the friend says it already
@@ -105,7 +106,7 @@ func (v *view) gone(g presence.Gone) (conflated int) {
 		what = tellNothing
 	}
 	conflated = v.retell(e, what)
-	e.near, e.gone = presence.Near{}, g
+	e.near, e.gone = model.Near{}, g
 	return conflated
 }
 
@@ -152,7 +153,7 @@ func (v *view) add(e entry) {
 
 // take moves up to most entries out, those that waited longest first, and says
 // whether they replace everything that the client has.
-func (v *view) take(most int, near []presence.Near, gone []presence.Gone) (full bool, _ []presence.Near, _ []presence.Gone) {
+func (v *view) take(most int, near []model.Near, gone []model.Gone) (full bool, _ []model.Near, _ []model.Gone) {
 	full, v.full = v.full, false
 	i := 0
 	for ; i < len(v.entries) && most > 0; i++ {

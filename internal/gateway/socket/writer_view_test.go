@@ -7,13 +7,14 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // viewer is the dumbest client: it applies what it is sent.
 type viewer map[presence.PublicID]*presence.Position
 
-func (v viewer) apply(t require.TestingT, full bool, near []presence.Near, gone []presence.Gone) {
+func (v viewer) apply(t require.TestingT, full bool, near []model.Near, gone []model.Gone) {
 	if full {
 		clear(v)
 	}
@@ -33,8 +34,8 @@ type world struct {
 	drawn int
 }
 
-func (w *world) change(t *rapid.T) *presence.Change {
-	c := &presence.Change{Full: rapid.IntRange(0, 9).Draw(t, "full") == 0}
+func (w *world) change(t *rapid.T) *model.Change {
+	c := &model.Change{Full: rapid.IntRange(0, 9).Draw(t, "full") == 0}
 	if c.Full && rapid.Bool().Draw(t, "forget") {
 		clear(w.near)
 	}
@@ -47,7 +48,7 @@ func (w *world) change(t *rapid.T) *presence.Change {
 		touched[user] = true
 		if w.near[user] != nil && !c.Full && rapid.Bool().Draw(t, "leaves") {
 			delete(w.near, user)
-			c.Gone = append(c.Gone, presence.Gone{User: user, Reason: presence.Away})
+			c.Gone = append(c.Gone, model.Gone{User: user, Reason: model.Away})
 			continue
 		}
 		w.drawn++
@@ -55,12 +56,12 @@ func (w *world) change(t *rapid.T) *presence.Change {
 		entered := w.near[user] == nil
 		w.near[user] = p
 		if !c.Full {
-			c.Near = append(c.Near, presence.Near{Position: p, Entered: entered})
+			c.Near = append(c.Near, model.Near{Position: p, Entered: entered})
 		}
 	}
 	if c.Full {
 		for _, p := range w.near {
-			c.Near = append(c.Near, presence.Near{Position: p})
+			c.Near = append(c.Near, model.Near{Position: p})
 		}
 	}
 	return c
@@ -105,34 +106,34 @@ func TestGW14_ConflationIsExact(t *testing.T) {
 }
 
 func TestGW14_NetEffects(t *testing.T) {
-	in := func(user presence.PublicID, entered bool) *presence.Change {
-		return &presence.Change{Near: []presence.Near{{Position: &presence.Position{User: user}, Entered: entered}}}
+	in := func(user presence.PublicID, entered bool) *model.Change {
+		return &model.Change{Near: []model.Near{{Position: &presence.Position{User: user}, Entered: entered}}}
 	}
-	out := func(user presence.PublicID) *presence.Change {
-		return &presence.Change{Gone: []presence.Gone{{User: user, Reason: presence.Away}}}
+	out := func(user presence.PublicID) *model.Change {
+		return &model.Change{Gone: []model.Gone{{User: user, Reason: model.Away}}}
 	}
-	full := func(users ...presence.PublicID) *presence.Change {
-		c := &presence.Change{Full: true}
+	full := func(users ...presence.PublicID) *model.Change {
+		c := &model.Change{Full: true}
 		for _, u := range users {
-			c.Near = append(c.Near, presence.Near{Position: &presence.Position{User: u}})
+			c.Near = append(c.Near, model.Near{Position: &presence.Position{User: u}})
 		}
 		return c
 	}
 	for name, row := range map[string]struct {
-		changes []*presence.Change
+		changes []*model.Change
 		want    string
 	}{
-		"in and out is nothing":             {[]*presence.Change{in("a", true), out("a")}, ""},
-		"in, out, in is one entry":          {[]*presence.Change{in("a", true), out("a"), in("a", true)}, "near a entered"},
-		"entered survives a move":           {[]*presence.Change{in("a", true), in("a", false)}, "near a entered"},
-		"a move stays a move":               {[]*presence.Change{in("a", false), in("a", false)}, "near a"},
-		"a known one who leaves is gone":    {[]*presence.Change{in("a", false), out("a")}, "gone a"},
-		"gone, then entered again":          {[]*presence.Change{out("a"), in("a", true)}, "near a entered"},
-		"gone, entered, gone is gone":       {[]*presence.Change{out("a"), in("a", true), out("a")}, "gone a"},
-		"full replaces":                     {[]*presence.Change{in("a", false), out("b"), full("c")}, "full near c"},
-		"full keeps what was not said":      {[]*presence.Change{in("a", true), full("a")}, "full near a entered"},
-		"leaving a full view is being left": {[]*presence.Change{full("a", "b"), out("a")}, "full near b"},
-		"an empty full view is said":        {[]*presence.Change{full("a"), out("a")}, "full"},
+		"in and out is nothing":             {[]*model.Change{in("a", true), out("a")}, ""},
+		"in, out, in is one entry":          {[]*model.Change{in("a", true), out("a"), in("a", true)}, "near a entered"},
+		"entered survives a move":           {[]*model.Change{in("a", true), in("a", false)}, "near a entered"},
+		"a move stays a move":               {[]*model.Change{in("a", false), in("a", false)}, "near a"},
+		"a known one who leaves is gone":    {[]*model.Change{in("a", false), out("a")}, "gone a"},
+		"gone, then entered again":          {[]*model.Change{out("a"), in("a", true)}, "near a entered"},
+		"gone, entered, gone is gone":       {[]*model.Change{out("a"), in("a", true), out("a")}, "gone a"},
+		"full replaces":                     {[]*model.Change{in("a", false), out("b"), full("c")}, "full near c"},
+		"full keeps what was not said":      {[]*model.Change{in("a", true), full("a")}, "full near a entered"},
+		"leaving a full view is being left": {[]*model.Change{full("a", "b"), out("a")}, "full near b"},
+		"an empty full view is said":        {[]*model.Change{full("a"), out("a")}, "full"},
 	} {
 		var v view
 		for _, c := range row.changes {
@@ -141,7 +142,7 @@ func TestGW14_NetEffects(t *testing.T) {
 		got := ""
 		if !v.empty() {
 			isFull, near, gone := v.take(100, nil, nil)
-			got = (&presence.Change{Full: isFull}).String()
+			got = (&model.Change{Full: isFull}).String()
 			for _, n := range near {
 				got += " near " + string(n.Position.User)
 				if n.Entered {
@@ -163,7 +164,7 @@ func TestGW14_NetEffects(t *testing.T) {
 func TestGW14_WhoWaitsLongestIsToldFirst(t *testing.T) {
 	var v view
 	for i := range 400 {
-		v.apply(&presence.Change{Near: []presence.Near{{Position: &presence.Position{User: presence.PublicID(fmt.Sprintf("u%d", i))}}}})
+		v.apply(&model.Change{Near: []model.Near{{Position: &presence.Position{User: presence.PublicID(fmt.Sprintf("u%d", i))}}}})
 	}
 	told := map[presence.PublicID]int{}
 	for round := range 40 { // 400 friends keep moving, a tenth of them is read in each round
@@ -172,7 +173,7 @@ func TestGW14_WhoWaitsLongestIsToldFirst(t *testing.T) {
 			told[near[i].Position.User]++
 		}
 		for i := range 400 {
-			n := v.apply(&presence.Change{Near: []presence.Near{{Position: &presence.Position{User: presence.PublicID(fmt.Sprintf("u%d", i)), TS: presence.Millis(round)}}}})
+			n := v.apply(&model.Change{Near: []model.Near{{Position: &presence.Position{User: presence.PublicID(fmt.Sprintf("u%d", i)), TS: presence.Millis(round)}}}})
 			require.LessOrEqual(t, n, 1)
 		}
 		require.LessOrEqual(t, len(v.entries), 400)
@@ -185,8 +186,8 @@ func TestGW14_WhoWaitsLongestIsToldFirst(t *testing.T) {
 
 func BenchmarkViewOneMove(b *testing.B) {
 	var v view
-	c := &presence.Change{Near: []presence.Near{near("bob", 1, false)}}
-	var page []presence.Near
+	c := &model.Change{Near: []model.Near{near("bob", 1, false)}}
+	var page []model.Near
 	b.ReportAllocs()
 	for b.Loop() {
 		v.apply(c)

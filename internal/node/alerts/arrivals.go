@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
@@ -22,7 +23,7 @@ const (
 
 // ArrivalStore keeps recent arrivals and departures, and each user's choice to show them.
 type ArrivalStore interface {
-	PlaceEvents(ctx context.Context, viewer presence.UserID, user presence.PublicID, from, to presence.Millis, limit int, rules store.AlertRules) (all []presence.Alert, unverified presence.Millis, err error)
+	PlaceEvents(ctx context.Context, viewer presence.UserID, user presence.PublicID, from, to presence.Millis, limit int, rules store.AlertRules) (all []model.Alert, unverified presence.Millis, err error)
 	DeletePlaceEvents(ctx context.Context, user presence.UserID, from, to presence.Millis, spared []presence.Millis, now presence.Millis) error
 	ExpirePlaceEvents(ctx context.Context, before presence.Millis) error
 	SharePlaceEvents(ctx context.Context, user presence.UserID, on bool, now presence.Millis) error
@@ -38,7 +39,7 @@ func (s Service) keptSince() presence.Millis {
 }
 
 // Arrivals implements ports.Places. A page never ends between two events of the same time.
-func (s Service) Arrivals(ctx context.Context, viewer presence.UserID, user presence.PublicID, before presence.Millis) (all []presence.Alert, more bool, err error) {
+func (s Service) Arrivals(ctx context.Context, viewer presence.UserID, user presence.PublicID, before presence.Millis) (all []model.Alert, more bool, err error) {
 	for {
 		some, unverified, err := s.Store.PlaceEvents(ctx, viewer, user, s.keptSince(), before, arrivalPage+1, s.rules())
 		if err != nil {
@@ -65,7 +66,7 @@ func (s Service) Arrivals(ctx context.Context, viewer presence.UserID, user pres
 }
 
 // devicesAt returns the devices that have a fix in history at the time of an event.
-func (s Service) devicesAt(ctx context.Context, e *presence.Alert) (devices []presence.DeviceID, err error) {
+func (s Service) devicesAt(ctx context.Context, e *model.Alert) (devices []model.DeviceID, err error) {
 	u, err := s.Store.User(ctx, e.User)
 	if err != nil {
 		return nil, err
@@ -79,7 +80,7 @@ func (s Service) devicesAt(ctx context.Context, e *presence.Alert) (devices []pr
 
 // DeleteArrivals deletes the events of a range of history, and must precede the deletion of its fixes.
 // Unless device is "", it spares the events that history attributes to other devices.
-func (s Service) DeleteArrivals(ctx context.Context, u store.UserRef, device presence.DeviceID, from, to presence.Millis) error {
+func (s Service) DeleteArrivals(ctx context.Context, u store.UserRef, device model.DeviceID, from, to presence.Millis) error {
 	var spared []presence.Millis
 	for before, more := to, device != ""; more; {
 		some, _, err := s.Store.PlaceEvents(ctx, u.ID, u.Public, from, before, arrivalPage, s.rules())

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -15,12 +16,12 @@ func (s Service) Owner(ctx context.Context, user presence.PublicID) (presence.Us
 }
 
 // TrackerRegions implements ports.TrackerRegions.
-func (s Service) TrackerRegions(ctx context.Context, user presence.UserID, device presence.DeviceID) ([]presence.OwnPlace, string, presence.Millis, error) {
+func (s Service) TrackerRegions(ctx context.Context, user presence.UserID, device model.DeviceID) ([]model.OwnPlace, string, presence.Millis, error) {
 	places, state, renewed, err := s.Store.TrackerRegions(ctx, user, device)
 	return places, state, renewed, account.GatewayError(err)
 }
 
 // SetTrackerRegions implements ports.TrackerRegions.
-func (s Service) SetTrackerRegions(ctx context.Context, user presence.UserID, device presence.DeviceID, state string, renewed presence.Millis) error {
+func (s Service) SetTrackerRegions(ctx context.Context, user presence.UserID, device model.DeviceID, state string, renewed presence.Millis) error {
 	return account.GatewayError(s.Store.SetTrackerRegions(ctx, user, device, state, renewed))
 }

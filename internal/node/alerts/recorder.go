@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/presence"
@@ -47,7 +48,7 @@ func (c *Config) batch() int {
 }
 
 // Queue holds observations until they are stored, in order. Beyond maxQueued it drops them.
-type Queue = backlog.Writer[*presence.Observation]
+type Queue = backlog.Writer[*model.Observation]
 
 // Recorder writes the observations of users' actors to the store. Its queues are independent, so that
 // no other work delays or displaces an SOS, and no import an arrival.
@@ -64,7 +65,7 @@ func NewRecorder(c Config, reg prometheus.Registerer) *Recorder {
 		Name: "kith_alert_observations_total", Help: "Arrivals, departures and other changes that may cause an alert, by result: stored or dropped.",
 	}, []string{"result"})}
 	queue := func(name string, batch int) *Queue {
-		return backlog.New(backlog.Config[*presence.Observation]{Name: name, Limit: maxQueued, Batch: batch, Write: r.write, Stored: c.Stored})
+		return backlog.New(backlog.Config[*model.Observation]{Name: name, Limit: maxQueued, Batch: batch, Write: r.write, Stored: c.Stored})
 	}
 	r.sos, r.alerts, r.friendships = queue("sos", c.batch()), queue("alerts", c.batch()), queue("friendships", friendshipBatch)
 	r.counter.WithLabelValues("stored")
@@ -86,9 +87,9 @@ func (r *Recorder) Flush(ctx context.Context) error {
 	return nil
 }
 
-func (r *Recorder) queueOf(o *presence.Observation) *Queue {
+func (r *Recorder) queueOf(o *model.Observation) *Queue {
 	switch {
-	case o.Kind != presence.SOSAlert:
+	case o.Kind != model.SOSAlert:
 		return r.alerts
 	case o.Friend != 0:
 		return r.friendships
@@ -99,7 +100,7 @@ func (r *Recorder) queueOf(o *presence.Observation) *Queue {
 // Connect lets the users' actors read their lists and record observations.
 func (r *Recorder) Connect(services *host.Services) {
 	host.HandleCast(services, r.add)
-	host.HandleCall(services, func(ctx context.Context, m actors.ReadWatchlist) (*presence.Watchlist, error) {
+	host.HandleCall(services, func(ctx context.Context, m actors.ReadWatchlist) (*model.Watchlist, error) {
 		return r.c.Store.Watchlist(ctx, m.User)
 	})
 }
@@ -113,26 +114,26 @@ func (r *Recorder) Changed(c *store.Change) {
 
 // Consequences returns the observations that bring an SOS to the friends who may know of it
 // after a change. They cannot come from the sender's actor, since the sender may be offline.
-func Consequences(c *store.Change) []*presence.Observation {
+func Consequences(c *store.Change) []*model.Observation {
 	switch {
 	case c.Share != nil:
-		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Share.User}}
+		return []*model.Observation{{Kind: model.SOSAlert, User: c.Share.User}}
 	case c.Unsuspended != 0: // connections of the meantime were not told
-		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Unsuspended, Repeat: true}}
+		return []*model.Observation{{Kind: model.SOSAlert, User: c.Unsuspended, Repeat: true}}
 	case c.Pair != nil && c.Pair.Outcome.Became:
 		// A single friendship also passes the queue of SOS positions, so it keeps its order among them.
 		a, b := c.Pair.A.ID, c.Pair.B.ID
-		return append([]*presence.Observation{{Kind: presence.SOSAlert, User: a}, {Kind: presence.SOSAlert, User: b}}, befriended(a, b)...)
+		return append([]*model.Observation{{Kind: model.SOSAlert, User: a}, {Kind: model.SOSAlert, User: b}}, befriended(a, b)...)
 	}
-	var all []*presence.Observation
+	var all []*model.Observation
 	for _, pair := range c.Imported {
 		all = append(all, befriended(pair[0].ID, pair[1].ID)...)
 	}
 	return all
 }
 
-func befriended(a, b presence.UserID) []*presence.Observation {
-	return []*presence.Observation{{Kind: presence.SOSAlert, User: a, Friend: b}, {Kind: presence.SOSAlert, User: b, Friend: a}}
+func befriended(a, b presence.UserID) []*model.Observation {
+	return []*model.Observation{{Kind: model.SOSAlert, User: a, Friend: b}, {Kind: model.SOSAlert, User: b, Friend: a}}
 }
 
 // SOSAudience returns the users who may have to be told of an active SOS, in order.
@@ -147,14 +148,14 @@ func (r *Recorder) rules() store.AlertRules {
 }
 
 // add never blocks.
-func (r *Recorder) add(o *presence.Observation) {
+func (r *Recorder) add(o *model.Observation) {
 	if !r.queueOf(o).Add(o) {
 		r.counter.WithLabelValues("dropped").Inc()
 	}
 }
 
 // Record writes the observations of another node.
-func (r *Recorder) Record(ctx context.Context, all []*presence.Observation) error {
+func (r *Recorder) Record(ctx context.Context, all []*model.Observation) error {
 	for some := range slices.Chunk(all, r.c.batch()) {
 		if err := r.write(ctx, some); err != nil {
 			return err
@@ -164,7 +165,7 @@ func (r *Recorder) Record(ctx context.Context, all []*presence.Observation) erro
 	return nil
 }
 
-func (r *Recorder) write(ctx context.Context, some []*presence.Observation) error {
+func (r *Recorder) write(ctx context.Context, some []*model.Observation) error {
 	if err := r.c.Store.Observe(ctx, some, r.rules()); err != nil {
 		return err
 	}
@@ -176,13 +177,13 @@ func (r *Recorder) write(ctx context.Context, some []*presence.Observation) erro
 }
 
 // isSOSPosition is false for the Consequences of a change, most of which concern users without an SOS.
-func isSOSPosition(o *presence.Observation) bool {
+func isSOSPosition(o *model.Observation) bool {
 	located := o.Fix != nil || o.Cell != nil
-	return o.Kind == presence.SOSAlert && located
+	return o.Kind == model.SOSAlert && located
 }
 
 // Unrecorded returns the queued observations of a user, or with 0 of everybody, the most urgent first.
-func (r *Recorder) Unrecorded(user presence.UserID) (some []*presence.Observation) {
+func (r *Recorder) Unrecorded(user presence.UserID) (some []*model.Observation) {
 	for _, q := range r.Queues() {
 		for _, o := range q.Waiting() {
 			if user == 0 || o.User == user {
@@ -194,8 +195,8 @@ func (r *Recorder) Unrecorded(user presence.UserID) (some []*presence.Observatio
 }
 
 // Forget removes stored observations from their queues.
-func (r *Recorder) Forget(stored []*presence.Observation) {
+func (r *Recorder) Forget(stored []*model.Observation) {
 	for _, q := range r.Queues() {
-		q.Forget(slices.DeleteFunc(slices.Clone(stored), func(o *presence.Observation) bool { return r.queueOf(o) != q }))
+		q.Forget(slices.DeleteFunc(slices.Clone(stored), func(o *model.Observation) bool { return r.queueOf(o) != q }))
 	}
 }

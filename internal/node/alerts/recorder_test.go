@@ -12,19 +12,19 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // slowStore takes a millisecond for each observation.
 type slowStore struct {
 	store.Alerts
 	mu     sync.Mutex
-	stored []*presence.Observation
+	stored []*model.Observation
 }
 
-func (s *slowStore) Observe(ctx context.Context, all []*presence.Observation, _ store.AlertRules) error {
+func (s *slowStore) Observe(ctx context.Context, all []*model.Observation, _ store.AlertRules) error {
 	if !task.Pause(ctx, time.Duration(len(all))*time.Millisecond) {
 		return ctx.Err()
 	}
@@ -34,7 +34,7 @@ func (s *slowStore) Observe(ctx context.Context, all []*presence.Observation, _ 
 	return nil
 }
 
-func (s *slowStore) has(o *presence.Observation) bool {
+func (s *slowStore) has(o *model.Observation) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Contains(s.stored, o)
@@ -46,16 +46,16 @@ func TestRecorder_KeepsBulkWorkFromDelayingOrDisplacingOtherAlerts(t *testing.T)
 	}
 	arrivals := func(r *Recorder) {
 		for range maxQueued {
-			r.add(&presence.Observation{Kind: presence.PlaceAlert, User: 1})
+			r.add(&model.Observation{Kind: model.PlaceAlert, User: 1})
 		}
 	}
 	for name, c := range map[string]struct {
 		bulk   func(*Recorder)
-		urgent presence.AlertKind
+		urgent model.AlertKind
 	}{
-		"an SOS beside an import":     {imports, presence.SOSAlert},
-		"an SOS beside arrivals":      {arrivals, presence.SOSAlert},
-		"an arrival beside an import": {imports, presence.PlaceAlert},
+		"an SOS beside an import":     {imports, model.SOSAlert},
+		"an SOS beside arrivals":      {arrivals, model.SOSAlert},
+		"an arrival beside an import": {imports, model.PlaceAlert},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -64,11 +64,11 @@ func TestRecorder_KeepsBulkWorkFromDelayingOrDisplacingOtherAlerts(t *testing.T)
 				for _, q := range r.Queues() {
 					defer task.Start(t.Context(), q.Job(log))()
 				}
-				urgent := &presence.Observation{Kind: c.urgent, User: 3}
+				urgent := &model.Observation{Kind: c.urgent, User: 3}
 
 				c.bulk(r)
 				r.add(urgent)
-				require.Equal(t, []*presence.Observation{urgent}, r.Unrecorded(3))
+				require.Equal(t, []*model.Observation{urgent}, r.Unrecorded(3))
 				synctest.Sleep(2 * time.Millisecond)
 
 				require.True(t, db.has(urgent))

@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/routing"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
@@ -57,11 +58,11 @@ type Service struct {
 	Store Database
 	Host  *host.Host
 	// Visible returns a user's view, with the far list if there is one.
-	Visible func(context.Context, presence.UserID) ([]presence.Near, error)
+	Visible func(context.Context, presence.UserID) ([]model.Near, error)
 	// InspectAll is that of account.Accounts.
 	InspectAll func(context.Context, []presence.UserID) (map[presence.UserID]user.Snapshot, []string, error)
 	// Screen removes the fixes that a hold withholds.
-	Screen func(*presence.Batch) *presence.Batch
+	Screen func(*model.Batch) *model.Batch
 
 	users   *user.Config
 	loader  host.Loader
@@ -78,7 +79,7 @@ func (s Service) stored(ctx context.Context, err error) error {
 }
 
 // position asks the user's actor on this node. sent may be nil.
-func (s Service) position(ctx context.Context, user presence.UserID, sent *presence.Fix, wait time.Duration) actors.OwnPosition {
+func (s Service) position(ctx context.Context, user presence.UserID, sent *model.Fix, wait time.Duration) actors.OwnPosition {
 	p := actors.OwnPosition{Outdated: true}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
@@ -95,17 +96,17 @@ func (s Service) position(ctx context.Context, user presence.UserID, sent *prese
 
 // firstSide returns what decides the user's side of a new place. The actor cannot, because it may
 // get its next fix before it has read the place.
-func (s Service) firstSide(ctx context.Context, user presence.UserID) func(presence.Geofence) *presence.Fence {
+func (s Service) firstSide(ctx context.Context, user presence.UserID) func(model.Geofence) *model.Fence {
 	p := s.position(ctx, user, nil, placeWait)
 	var last *presence.Position
 	if p.Fix == nil {
 		last = s.lastReported(ctx, user)
 	}
-	return func(g presence.Geofence) *presence.Fence {
-		start := &presence.Fence{At: g.At, Radius: g.Radius}
+	return func(g model.Geofence) *model.Fence {
+		start := &model.Fence{At: g.At, Radius: g.Radius}
 		if p.Trusted && start.Observe(p.Fix, p.Shares, s.rules().Now) {
 			start.Cross(p.Shares)
-		} else if last != nil && presence.Depth(g.At, g.Radius, last) <= -presence.ClearDepth && start.Observe(last, 0, s.rules().Now) {
+		} else if last != nil && model.Depth(g.At, g.Radius, last) <= -model.ClearDepth && start.Observe(last, 0, s.rules().Now) {
 			start.Cross(0) // the shares of that time are not known
 		}
 		return start
@@ -113,46 +114,46 @@ func (s Service) firstSide(ctx context.Context, user presence.UserID) func(prese
 }
 
 // PutPlace implements ports.Places.
-func (s Service) PutPlace(ctx context.Context, user presence.UserID, g presence.Geofence) (presence.OwnPlace, bool, error) {
+func (s Service) PutPlace(ctx context.Context, user presence.UserID, g model.Geofence) (model.OwnPlace, bool, error) {
 	place, created, err := s.Store.PutGeofence(ctx, user, g, s.firstSide(ctx, user)(g), s.rules().Now)
 	return place, created, s.stored(ctx, err)
 }
 
 // Places implements ports.Places.
-func (s Service) Places(ctx context.Context, user presence.UserID) ([]presence.OwnPlace, error) {
+func (s Service) Places(ctx context.Context, user presence.UserID) ([]model.OwnPlace, error) {
 	all, err := s.Store.Geofences(ctx, user)
 	return all, account.GatewayError(err)
 }
 
 // DeletePlace implements ports.Places.
-func (s Service) DeletePlace(ctx context.Context, user presence.UserID, id presence.PlaceID) error {
+func (s Service) DeletePlace(ctx context.Context, user presence.UserID, id model.PlaceID) error {
 	return s.stored(ctx, s.Store.DeleteGeofence(ctx, user, id))
 }
 
 // TakeTransitions implements ports.Places.
-func (s Service) TakeTransitions(ctx context.Context, user presence.UserID, device presence.DeviceID) ([]presence.PlaceTransition, error) {
+func (s Service) TakeTransitions(ctx context.Context, user presence.UserID, device model.DeviceID) ([]model.PlaceTransition, error) {
 	all, err := s.Store.TakeCrossings(ctx, user, device, s.rules().Now-presence.Millis(transitionAge.Milliseconds()))
 	return all, account.GatewayError(err)
 }
 
 // Choose implements ports.AlertChoices.
-func (s Service) Choose(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error {
+func (s Service) Choose(ctx context.Context, user presence.UserID, choice model.AlertChoice) error {
 	return s.stored(ctx, s.Store.Choose(ctx, user, choice))
 }
 
 // Choices implements ports.AlertChoices.
-func (s Service) Choices(ctx context.Context, user presence.UserID) ([]presence.AlertChoice, error) {
+func (s Service) Choices(ctx context.Context, user presence.UserID) ([]model.AlertChoice, error) {
 	all, err := s.Store.Choices(ctx, user)
 	return all, account.GatewayError(err)
 }
 
 // ChooseForAll implements ports.AlertChoices.
-func (s Service) ChooseForAll(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error {
+func (s Service) ChooseForAll(ctx context.Context, user presence.UserID, choice model.AlertChoice) error {
 	return s.stored(ctx, s.Store.ChooseForAll(ctx, user, choice))
 }
 
 // DefaultChoice implements ports.AlertChoices.
-func (s Service) DefaultChoice(ctx context.Context, user presence.UserID) (presence.AlertChoice, error) {
+func (s Service) DefaultChoice(ctx context.Context, user presence.UserID) (model.AlertChoice, error) {
 	choice, err := s.Store.DefaultChoice(ctx, user)
 	return choice, account.GatewayError(err)
 }

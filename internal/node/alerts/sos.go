@@ -7,16 +7,17 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/actor/sosnotice"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // EndSOS implements ports.SOS.
 func (s Service) EndSOS(ctx context.Context, user presence.UserID) (int, error) {
-	return s.setSOS(ctx, &presence.Observation{Kind: presence.SOSAlert, User: user}, nil)
+	return s.setSOS(ctx, &model.Observation{Kind: model.SOSAlert, User: user}, nil)
 }
 
-func (s Service) setSOS(ctx context.Context, o *presence.Observation, fixes []presence.Fix) (int, error) {
+func (s Service) setSOS(ctx context.Context, o *model.Observation, fixes []model.Fix) (int, error) {
 	var unread error
 	if o.On {
 		unread = s.locate(ctx, o, fixes)
@@ -33,8 +34,8 @@ func (s Service) setSOS(ctx context.Context, o *presence.Observation, fixes []pr
 
 // locate gives a new SOS the position that package user chooses. fixes came with the request.
 // After an error, a better position may be stored.
-func (s Service) locate(ctx context.Context, o *presence.Observation, fixes []presence.Fix) error {
-	var sent *presence.Fix
+func (s Service) locate(ctx context.Context, o *model.Observation, fixes []model.Fix) error {
+	var sent *model.Fix
 	if n := len(fixes); n > 0 && !fixes[n-1].Nowhere() {
 		sent = &fixes[n-1]
 	}
@@ -52,11 +53,11 @@ func (s Service) locate(ctx context.Context, o *presence.Observation, fixes []pr
 }
 
 // PressSOS implements ports.SOS.
-func (s Service) PressSOS(ctx context.Context, user presence.UserID, device presence.DeviceID, fixes ...presence.Fix) (friends, reachable int, err error) {
+func (s Service) PressSOS(ctx context.Context, user presence.UserID, device model.DeviceID, fixes ...model.Fix) (friends, reachable int, err error) {
 	if device != "" {
 		s.Host.Send(actors.User(user), &actors.TakeLead{Device: device, SOS: true})
 	}
-	o := &presence.Observation{Kind: presence.SOSAlert, User: user, On: true, Device: device}
+	o := &model.Observation{Kind: model.SOSAlert, User: user, On: true, Device: device}
 	if friends, err = s.setSOS(ctx, o, fixes); err != nil {
 		return 0, 0, err
 	}
@@ -112,7 +113,7 @@ func (s Service) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender
 }
 
 // ActiveSOS implements ports.SOS.
-func (s Service) ActiveSOS(ctx context.Context, user presence.UserID) ([]presence.Alert, error) {
+func (s Service) ActiveSOS(ctx context.Context, user presence.UserID) ([]model.Alert, error) {
 	all, err := s.c.Store.ActiveSOS(ctx, user, s.rules().Now)
 	if err != nil || len(all) == 0 {
 		return all, account.GatewayError(err)
@@ -122,11 +123,11 @@ func (s Service) ActiveSOS(ctx context.Context, user presence.UserID) ([]presenc
 
 // withNewerDots keeps stored calls from being behind the viewer's map, since their positions are written only
 // every few seconds. They stay as they are if the viewer's actor does not answer.
-func (s Service) withNewerDots(ctx context.Context, viewer presence.UserID, stored []presence.Alert) []presence.Alert {
+func (s Service) withNewerDots(ctx context.Context, viewer presence.UserID, stored []model.Alert) []model.Alert {
 	ctx, cancel := context.WithTimeout(ctx, sosWait)
 	defer cancel()
 	answer, _ := s.Host.Ask(ctx, actors.User(viewer), func(ask actors.Ask) actors.Message { return &sosnotice.Revise{Ask: ask, Calls: stored} })
-	if revised, ok := answer.([]presence.Alert); ok {
+	if revised, ok := answer.([]model.Alert); ok {
 		return revised
 	}
 	return stored

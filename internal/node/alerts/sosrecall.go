@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/routing"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/sys/stack"
@@ -37,14 +38,14 @@ func (s *Service) Join(router *routing.Router) { s.router = router }
 
 // recall reads what user.RecallPosition needs, and returns its answer. After an error, that is
 // the best answer without the data that could not be read.
-func (s Service) recall(ctx context.Context, id presence.UserID, sender presence.DeviceID, sent *presence.Fix) (_ actors.OwnPosition, err error) {
+func (s Service) recall(ctx context.Context, id presence.UserID, sender model.DeviceID, sent *model.Fix) (_ actors.OwnPosition, err error) {
 	defer func() { // no supervisor runs this Core, and its panic must stop neither the SOS nor the node
 		if recover() != nil {
 			err = fmt.Errorf("panic in %s", stack.OfPanic())
 		}
 	}()
 	loaded := s.loader.LoadFriends(ctx, id)
-	var reports []*presence.Batch
+	var reports []*model.Batch
 	err = loaded.Err
 	if lead := loaded.Lead; lead != nil && len(lead.Devices) > 0 {
 		var rows []store.HistoryRow
@@ -54,7 +55,7 @@ func (s Service) recall(ctx context.Context, id presence.UserID, sender presence
 		}
 		now := s.rules().Now
 		for _, row := range rows {
-			b := &presence.Batch{User: id, Device: row.Device, Fixes: []presence.Fix{row.Fix}, Received: presence.Micros(min(row.Fix.TS, now)) * 1000}
+			b := &model.Batch{User: id, Device: row.Device, Fixes: []model.Fix{row.Fix}, Received: presence.Micros(min(row.Fix.TS, now)) * 1000}
 			reports = append(reports, s.Screen(b))
 		}
 	}
@@ -62,8 +63,8 @@ func (s Service) recall(ctx context.Context, id presence.UserID, sender presence
 }
 
 // recentFixes returns the last fixes of the devices, oldest first. Other fixes in history may be imported ones.
-func (s Service) recentFixes(ctx context.Context, id presence.UserID, devices []presence.LeadDevice) (rows []store.HistoryRow, err error) {
-	wanted := map[presence.DeviceID]int{}
+func (s Service) recentFixes(ctx context.Context, id presence.UserID, devices []model.LeadDevice) (rows []store.HistoryRow, err error) {
+	wanted := map[model.DeviceID]int{}
 	for i := range devices {
 		wanted[devices[i].ID] = recalledFixes
 	}
@@ -89,7 +90,7 @@ func (s Service) recentFixes(ctx context.Context, id presence.UserID, devices []
 
 // cachedFix returns the position in the location cache, unless that is only an area. Friends may
 // have seen it although its node died before history had it.
-func (s Service) cachedFix(ctx context.Context, name presence.PublicID) (fix presence.Fix, ok bool) {
+func (s Service) cachedFix(ctx context.Context, name presence.PublicID) (fix model.Fix, ok bool) {
 	if s.router == nil {
 		return fix, false
 	}
@@ -100,5 +101,5 @@ func (s Service) cachedFix(ctx context.Context, name presence.PublicID) (fix pre
 		return fix, false
 	}
 	unset := presence.Unset()
-	return presence.Fix{At: e.At, TS: e.TS, Accuracy: e.Accuracy, Speed: unset, Heading: unset, Battery: unset}, true
+	return model.Fix{At: e.At, TS: e.TS, Accuracy: e.Accuracy, Speed: unset, Heading: unset, Battery: unset}, true
 }

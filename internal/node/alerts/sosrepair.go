@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/internal/work/spread"
 	"github.com/kith-nearby/kith/presence"
@@ -32,7 +33,7 @@ func (r *repairs) request() {
 // The job runs at the start, whenever the serving nodes change, and after a request that could not read the position.
 func (s Service) RepairSOS(ctx context.Context) {
 	var done bool
-	var doneWith []presence.Instance
+	var doneWith []model.Instance
 	wait := job.Never
 	if s.router != nil {
 		wait = job.NextTick
@@ -55,7 +56,7 @@ func (s Service) RepairSOS(ctx context.Context) {
 }
 
 // servingNodes returns the other nodes among which the users are shared.
-func (s Service) servingNodes() (nodes []presence.Instance) {
+func (s Service) servingNodes() (nodes []model.Instance) {
 	if s.router == nil {
 		return nil
 	}
@@ -85,7 +86,7 @@ func (s Service) repair(ctx context.Context, everyone bool) error {
 		own, err := s.recall(ctx, senders[i], "", nil)
 		// An actor that has heard this fix records the SOS itself. One that was resumed from an old cache entry has not.
 		if own.Fix != nil && running[senders[i]].Heard < own.Fix.TS {
-			s.add(&presence.Observation{Kind: presence.SOSAlert, User: senders[i], Fix: own.Fix, Cell: own.Cell})
+			s.add(&model.Observation{Kind: model.SOSAlert, User: senders[i], Fix: own.Fix, Cell: own.Cell})
 		}
 		return err
 	})

@@ -7,12 +7,13 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Visits implements ports.Places.
-func (s Service) Visits(ctx context.Context, user presence.UserID) (visits []presence.PlaceVisit, err error) {
+func (s Service) Visits(ctx context.Context, user presence.UserID) (visits []model.PlaceVisit, err error) {
 	near, err := s.Visible(ctx, user)
 	if err != nil {
 		return nil, err
@@ -38,7 +39,7 @@ func (s Service) Visits(ctx context.Context, user presence.UserID) (visits []pre
 }
 
 // visitsAt returns the visits that agree with the live positions in a view.
-func (s Service) visitsAt(ctx context.Context, viewer presence.UserID, shown map[presence.PublicID]*presence.Position) (visits []presence.PlaceVisit, err error) {
+func (s Service) visitsAt(ctx context.Context, viewer presence.UserID, shown map[presence.PublicID]*presence.Position) (visits []model.PlaceVisit, err error) {
 	stored, err := s.Store.VisitsOf(ctx, viewer, slices.Collect(maps.Keys(shown)), s.rules().Now)
 	if err != nil {
 		return nil, err
@@ -48,7 +49,7 @@ func (s Service) visitsAt(ctx context.Context, viewer presence.UserID, shown map
 	}
 	for _, v := range stored {
 		if p := shown[v.User]; p != nil && shows(p, &v) {
-			visits = append(visits, presence.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Since: v.Since})
+			visits = append(visits, model.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Since: v.Since})
 		}
 	}
 	return visits, nil
@@ -80,11 +81,11 @@ func (s Service) withoutWithheldSides(ctx context.Context, viewer presence.UserI
 
 // lastSeen returns the places that held last known positions at their time. It ignores the present
 // sides, which may be from a restriction.
-func (s Service) lastSeen(ctx context.Context, last map[presence.PublicID]*presence.Position) (visits []presence.PlaceVisit, err error) {
+func (s Service) lastSeen(ctx context.Context, last map[presence.PublicID]*presence.Position) (visits []model.PlaceVisit, err error) {
 	places, err := s.Store.PlacesOf(ctx, slices.Collect(maps.Keys(last)))
 	for _, v := range places {
-		if p := last[v.User]; p != nil && v.Since <= p.TS && !p.Coarse() && presence.Depth(v.At, v.Radius, p) >= 0 {
-			visits = append(visits, presence.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Past: true})
+		if p := last[v.User]; p != nil && v.Since <= p.TS && !p.Coarse() && model.Depth(v.At, v.Radius, p) >= 0 {
+			visits = append(visits, model.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Past: true})
 		}
 	}
 	return visits, account.GatewayError(err)
@@ -93,11 +94,11 @@ func (s Service) lastSeen(ctx context.Context, last map[presence.PublicID]*prese
 // shows reports whether a position agrees with a visit. A viewer who was not told of the arrival
 // must see a fix that decides the side, because the stored side may be from a time of hiding.
 func shows(p *presence.Position, v *store.Visit) bool {
-	depth := presence.Depth(v.At, v.Radius, p)
+	depth := model.Depth(v.At, v.Radius, p)
 	if v.Since == 0 {
 		const overhang = 100 // metres by which the circle of a deciding fix may extend beyond the place
 		tooVague := p.Coarse() || p.Accuracy*(1-depth) > overhang
 		return depth >= 0 && !tooVague
 	}
-	return depth > -presence.ClearDepth
+	return depth > -model.ClearDepth
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -22,7 +23,7 @@ type clockedStore struct {
 
 func (*clockedStore) Clock(context.Context) (presence.Millis, error) { return 1_000_000, nil }
 
-func (s *clockedStore) DueRooms(_ context.Context, now, endsBy presence.Millis, _ presence.RoomKey, _ int) ([]store.DueRoom, error) {
+func (s *clockedStore) DueRooms(_ context.Context, now, endsBy presence.Millis, _ model.RoomKey, _ int) ([]store.DueRoom, error) {
 	s.times = []presence.Millis{now, endsBy}
 	return nil, nil
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/courier"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const (
@@ -92,7 +92,7 @@ func (w worker) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 // link is a member's way to the other.
 type link struct{ *member }
 
-func (l link) Send(_ presence.Node, batch []byte) error {
+func (l link) Send(_ mesh.Node, batch []byte) error {
 	if stalled := l.stalled.Load(); stalled != nil {
 		<-*stalled
 	}
@@ -100,7 +100,7 @@ func (l link) Send(_ presence.Node, batch []byte) error {
 	return nil
 }
 
-func (l link) Lost(presence.Node) {
+func (l link) Lost(mesh.Node) {
 	l.LinkLost(1)
 	l.other.LinkLost(1)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -50,7 +51,7 @@ type looker struct {
 }
 
 // Owner implements host.Placer. A room starts its actor on its own node.
-func (*directory) Owner(uint64) presence.Node { return 0 }
+func (*directory) Owner(uint64) mesh.Node { return 0 }
 
 // Find implements life.Directory.
 func (d *directory) Find(n actors.Name) (actors.Address, bool) {

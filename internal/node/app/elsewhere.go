@@ -11,11 +11,12 @@ import (
 
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/work/spread"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // roomKindsCall returns the names of a node's kinds with the scope Room. Gossip has no space for
@@ -82,11 +83,11 @@ func (s *survey) ask(ctx context.Context, v *cluster.View) bool {
 }
 
 // Elsewhere returns another member that has a kind and takes new rooms.
-func (r *Rooms) Elsewhere(kind string, room presence.RoomKey) (presence.Node, bool) {
+func (r *Rooms) Elsewhere(kind string, room model.RoomKey) (mesh.Node, bool) {
 	if r.survey.peers == nil {
 		return 0, false
 	}
-	var able []presence.Node
+	var able []mesh.Node
 	kinds := *r.survey.kinds.Load()
 	for _, m := range r.survey.view().Others {
 		if m.Here() && !m.Draining && slices.Contains(kinds[m.Life], kind) {

@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/throttle"
 	"github.com/kith-nearby/kith/presence"
@@ -35,7 +36,7 @@ type failures struct {
 
 type lineKey struct {
 	kind, cause string
-	group       presence.RoomKey
+	group       model.RoomKey
 }
 
 // Observe provides the node's name, and registers the metric of failures.
@@ -86,7 +87,7 @@ func (w *watch) Gate() *roomactor.Gate { return &w.rooms.gate }
 func (w *watch) Report(f roomactor.Fault) { w.rooms.report(f) }
 
 // InspectActor implements ports.RoomActors. If the owner does not answer, the result has only what is stored.
-func (r *Rooms) InspectActor(ctx context.Context, room *presence.Room) (info ports.RoomActorInfo, err error) {
+func (r *Rooms) InspectActor(ctx context.Context, room *model.Room) (info ports.RoomActorInfo, err error) {
 	var last roomactor.Fault
 	if info.StateBytes, info.Deadline, last, err = r.store.InspectRoomActor(ctx, room.Key); errors.Is(err, store.ErrNotFound) {
 		return info, ports.ErrNotInRoom

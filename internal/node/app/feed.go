@@ -2,23 +2,23 @@ package app
 
 import (
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // FeedReceiver is the location feed or the position hook.
 type FeedReceiver interface {
-	Publish(*presence.FeedPosition)
-	Withdraw(*presence.FeedWithdrawal)
+	Publish(*model.FeedPosition)
+	Withdraw(*model.FeedWithdrawal)
 }
 
 // ConnectFeed passes what the actors publish to all receivers.
 func ConnectFeed(services *host.Services, receivers []FeedReceiver) {
-	host.HandleCast(services, func(p *presence.FeedPosition) {
+	host.HandleCast(services, func(p *model.FeedPosition) {
 		for _, r := range receivers {
 			r.Publish(p)
 		}
 	})
-	host.HandleCast(services, func(w *presence.FeedWithdrawal) {
+	host.HandleCast(services, func(w *model.FeedWithdrawal) {
 		for _, r := range receivers {
 			r.Withdraw(w)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/internal/feed/latest"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/sys/stack"
 	"github.com/kith-nearby/kith/internal/work/throttle"
 	"github.com/kith-nearby/kith/presence"
@@ -23,7 +24,7 @@ const (
 
 // Hook passes users' positions to a function of the program, on a goroutine of its own (A5).
 type Hook struct {
-	call  func(context.Context, *presence.FeedPosition)
+	call  func(context.Context, *model.FeedPosition)
 	log   *slog.Logger
 	lines throttle.Lines[struct{}]
 	queue *latest.Queue[presence.UserID, queued]
@@ -32,12 +33,12 @@ type Hook struct {
 }
 
 type queued struct {
-	position *presence.FeedPosition
+	position *model.FeedPosition
 	at       time.Time
 }
 
 // NewHook returns a hook that queues positions until Start.
-func NewHook(call func(context.Context, *presence.FeedPosition), reg prometheus.Registerer, log *slog.Logger) *Hook {
+func NewHook(call func(context.Context, *model.FeedPosition), reg prometheus.Registerer, log *slog.Logger) *Hook {
 	outcomes := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "kith_position_hook_total", Help: "Positions for the hook of an embedding program, by outcome.",
 	}, []string{"outcome"})
@@ -51,7 +52,7 @@ func NewHook(call func(context.Context, *presence.FeedPosition), reg prometheus.
 }
 
 // Publish queues a position without waiting.
-func (h *Hook) Publish(p *presence.FeedPosition) {
+func (h *Hook) Publish(p *model.FeedPosition) {
 	if p.Cell != 0 { // a stranger: User would reveal who it is (A4)
 		return
 	}
@@ -64,7 +65,7 @@ func (h *Hook) Publish(p *presence.FeedPosition) {
 }
 
 // Withdraw discards the position that is queued for a user.
-func (h *Hook) Withdraw(w *presence.FeedWithdrawal) {
+func (h *Hook) Withdraw(w *model.FeedWithdrawal) {
 	if h.queue.Remove(w.User) {
 		h.withdrawn.Inc()
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -20,7 +21,7 @@ func TestA5_SlowOrPanickingHook(t *testing.T) {
 		var log bytes.Buffer
 		var heard []string
 		release := make(chan struct{})
-		h := NewHook(func(ctx context.Context, p *presence.FeedPosition) {
+		h := NewHook(func(ctx context.Context, p *model.FeedPosition) {
 			switch heard = append(heard, p.Name); p.Name {
 			case "panics":
 				panic("at 47.141")
@@ -34,7 +35,7 @@ func TestA5_SlowOrPanickingHook(t *testing.T) {
 		stop := h.Start()
 		defer func() { require.NoError(t, stop(context.Background())) }()
 		publish := func(user presence.UserID, name string) {
-			h.Publish(&presence.FeedPosition{User: user, Name: name})
+			h.Publish(&model.FeedPosition{User: user, Name: name})
 			synctest.Wait()
 		}
 
@@ -45,8 +46,8 @@ func TestA5_SlowOrPanickingHook(t *testing.T) {
 		publish(3, "old")
 		publish(3, "new")
 		publish(4, "hides")
-		h.Withdraw(&presence.FeedWithdrawal{User: 4})
-		h.Publish(&presence.FeedPosition{User: 5, Name: "stranger", Cell: 1}) // A4
+		h.Withdraw(&model.FeedWithdrawal{User: 4})
+		h.Publish(&model.FeedPosition{User: 5, Name: "stranger", Cell: 1}) // A4
 		release <- struct{}{}
 		synctest.Wait()
 		require.Equal(t, []string{"panics", "stalls", "new"}, heard)
@@ -55,7 +56,7 @@ func TestA5_SlowOrPanickingHook(t *testing.T) {
 
 		publish(1, "stalls") // until stop
 		for user := range presence.UserID(maxQueued + 1) {
-			h.Publish(&presence.FeedPosition{User: user})
+			h.Publish(&model.FeedPosition{User: user})
 		}
 		for _, c := range []prometheus.Counter{h.panicked, h.expired, h.replaced, h.withdrawn, h.full} {
 			require.EqualValues(t, 1, testutil.ToFloat64(c))

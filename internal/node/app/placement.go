@@ -9,7 +9,7 @@ import (
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/life/calls"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // placement assigns the actors of a hashed, singleton or durable kind to nodes.
@@ -37,7 +37,7 @@ func (p *placement) follow(v *cluster.View) {
 }
 
 // Owner implements host.Placer.
-func (p *placement) Owner(id uint64) presence.Node {
+func (p *placement) Owner(id uint64) mesh.Node {
 	ring := p.ring.Load()
 	if ring == nil {
 		return 0

@@ -12,6 +12,8 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/dbclock"
 	"github.com/kith-nearby/kith/internal/work/job"
@@ -42,19 +44,19 @@ const (
 type RoomStore interface {
 	store.RoomActors
 	store.RoomLooks
-	RoomMembers(ctx context.Context, key presence.RoomKey, peers map[presence.UserID]uint64, now presence.Millis) ([]presence.RoomMember, error)
-	RoomMessages(context.Context, presence.RoomKey) ([]*presence.RoomMessage, error)
+	RoomMembers(ctx context.Context, key model.RoomKey, peers map[presence.UserID]uint64, now presence.Millis) ([]model.RoomMember, error)
+	RoomMessages(context.Context, model.RoomKey) ([]*presence.RoomMessage, error)
 	ResumeRoomActor(context.Context, roomactor.Load) (roomactor.Loaded, error)
 	UpdateRoomActor(context.Context, roomactor.Save) error
 	SaveRoomFault(context.Context, roomactor.Fault) error
-	InspectRoomActor(context.Context, presence.RoomKey) (size int, wake presence.Millis, last roomactor.Fault, err error)
+	InspectRoomActor(context.Context, model.RoomKey) (size int, wake presence.Millis, last roomactor.Fault, err error)
 	ClaimEndedRoom(ctx context.Context, kind string, endedBy, now, until presence.Millis) (roomactor.Ended, error)
 }
 
 // Rooms starts and finds the actors of the kinds with the scope Room.
 type Rooms struct {
 	// Owner returns the other node that owns a room, or 0. nil = there are no other nodes.
-	Owner func(context.Context, presence.RoomID) (presence.Node, error)
+	Owner func(context.Context, presence.RoomID) (mesh.Node, error)
 
 	store RoomStore
 	host  func() *host.Host
@@ -125,7 +127,7 @@ func (r *Rooms) Run(ctx context.Context) {
 	if len(r.kinds) == 0 {
 		return
 	}
-	var after presence.RoomKey
+	var after model.RoomKey
 	job.Job{
 		Name: "room-actors", Failure: "cannot wake the room actors that are due; retrying",
 		Every: dueEvery, Timeout: dueLimit, Due: job.DueIn(r.store, job.RoomActors, r.now),
@@ -136,7 +138,7 @@ func (r *Rooms) Run(ctx context.Context) {
 }
 
 // wakeDue handles one page, and returns where the next begins or 0.
-func (r *Rooms) wakeDue(ctx context.Context, after presence.RoomKey) (presence.RoomKey, error) {
+func (r *Rooms) wakeDue(ctx context.Context, after model.RoomKey) (model.RoomKey, error) {
 	if err := r.clock.Sync(ctx); err != nil {
 		return 0, err
 	}
@@ -160,7 +162,7 @@ func (r *Rooms) wakeDue(ctx context.Context, after presence.RoomKey) (presence.R
 }
 
 // wake sends m to a room's owner, or starts the room here if there is none.
-func (r *Rooms) wake(ctx context.Context, key presence.RoomKey, m *roomactor.Wake) (room actors.Address, err error) {
+func (r *Rooms) wake(ctx context.Context, key model.RoomKey, m *roomactor.Wake) (room actors.Address, err error) {
 	if room = actors.Room(key); r.Owner != nil {
 		room.Node, err = r.Owner(ctx, m.Room)
 	}

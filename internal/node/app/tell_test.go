@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // tellingHost has a durable kind whose actors never answer, and knows one other host as node 1.
@@ -31,7 +32,7 @@ type tellingHost struct {
 func (h *tellingHost) Durable() bool       { return true }
 func (h *tellingHost) Refuses(uint64) bool { return !h.owns.Load() }
 
-func (h *tellingHost) Owner(uint64) actors.Node {
+func (h *tellingHost) Owner(uint64) mesh.Node {
 	if h.owns.Load() {
 		return 0
 	}

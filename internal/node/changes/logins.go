@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/holds"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
@@ -24,7 +25,7 @@ type Logins struct {
 	holds.Accounts
 	Changes *Applier
 	Read    func(context.Context, presence.PublicID) (store.Arrival, error)
-	Here    func(context.Context, presence.UserID) (presence.Session, error) // 0 = no actor on this node
+	Here    func(context.Context, presence.UserID) (model.Session, error) // 0 = no actor on this node
 }
 
 // Login implements ports.Accounts.
@@ -48,7 +49,7 @@ func (s Logins) Login(ctx context.Context, user presence.PublicID) (_ presence.U
 // recall returns the login of a session that still runs on this node, or nil. Between sessions the
 // user may have been on another node.
 func (s Logins) recall(ctx context.Context, user presence.PublicID) (l *login) {
-	r, session := &s.Changes.logins, presence.Session(0)
+	r, session := &s.Changes.logins, model.Session(0)
 	r.locked(func() { l = r.byName[user] })
 	if lag, failing := s.Changes.Log.Lag(); l != nil && lag < maxLag && !failing {
 		session, _ = s.Here(ctx, l.user)
@@ -96,7 +97,7 @@ func (s Logins) Arrive(ctx context.Context, user presence.UserID) (self ports.Se
 }
 
 // CardsFor is Cards with a cache for one viewer. A change of a friend's card clears that cache.
-func (s Logins) CardsFor(ctx context.Context, viewer presence.UserID, users []presence.PublicID) (people []presence.Person, err error) {
+func (s Logins) CardsFor(ctx context.Context, viewer presence.UserID, users []presence.PublicID) (people []model.Person, err error) {
 	r := &s.Changes.logins
 	l, was := r.find(viewer)
 	if l == nil || l.asked || l.inRooms { // the viewer may see others than friends
@@ -113,7 +114,7 @@ func (s Logins) CardsFor(ctx context.Context, viewer presence.UserID, users []pr
 }
 
 // findCards returns the cards that are not empty, if all users are in the list.
-func findCards(list string, users []presence.PublicID) (people []presence.Person, ok bool) {
+func findCards(list string, users []presence.PublicID) (people []model.Person, ok bool) {
 	for _, user := range users {
 		_, line, found := strings.Cut(list, "\n"+string(user)+"\t")
 		if !found {
@@ -121,17 +122,17 @@ func findCards(list string, users []presence.PublicID) (people []presence.Person
 		}
 		if line, _, _ = strings.Cut(line, "\n"); line != "\t" {
 			color, name, _ := strings.Cut(line, "\t")
-			people = append(people, presence.Person{User: user, Card: presence.Card{Name: name, Color: color}})
+			people = append(people, model.Person{User: user, Card: presence.Card{Name: name, Color: color}})
 		}
 	}
 	return people, true
 }
 
 // addCards adds users to the list until it is full. Those who are not among people have no card.
-func addCards(list string, users []presence.PublicID, people []presence.Person) string {
+func addCards(list string, users []presence.PublicID, people []model.Person) string {
 	for i := 0; i < len(users) && len(list) < maxCardBytes; i++ {
 		key, card := "\n"+string(users[i])+"\t", presence.Card{}
-		if j := slices.IndexFunc(people, func(p presence.Person) bool { return p.User == users[i] }); j >= 0 {
+		if j := slices.IndexFunc(people, func(p model.Person) bool { return p.User == users[i] }); j >= 0 {
 			card = people[j].Card
 		}
 		if !strings.Contains(list, key) && !strings.Contains(card.Name, "\n") {

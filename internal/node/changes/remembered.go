@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -19,8 +20,8 @@ type login struct {
 	asked, inRooms bool // see ports.SocketAccounts.Arrive
 
 	// Guarded by remembered.mu.
-	session presence.Session // 0 until a socket has attached
-	cards   string           // "\n" id "\t" color "\t" name for each friend shown, which is smaller than a slice
+	session model.Session // 0 until a socket has attached
+	cards   string        // "\n" id "\t" color "\t" name for each friend shown, which is smaller than a slice
 }
 
 // remembered holds a login until a change concerns its user. The login is forgotten before the

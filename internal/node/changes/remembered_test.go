@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -38,7 +39,7 @@ func TestLoginsOfPastSessionsAreSwept(t *testing.T) {
 }
 
 func TestCardsAreExactAndBounded(t *testing.T) {
-	people := []presence.Person{{User: "anna", Card: presence.Card{Name: "A\tB", Color: "#112233"}}, {User: "eve", Card: presence.Card{Name: "\nann\t\tEve"}}}
+	people := []model.Person{{User: "anna", Card: presence.Card{Name: "A\tB", Color: "#112233"}}, {User: "eve", Card: presence.Card{Name: "\nann\t\tEve"}}}
 	list := addCards("", []presence.PublicID{"anna", "eve", "nameless"}, people)
 	found, ok := findCards(list, []presence.PublicID{"nameless", "anna"})
 	require.True(t, ok)

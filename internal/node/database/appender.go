@@ -3,9 +3,9 @@ package database
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Appender returns the destination of fixes.
@@ -18,7 +18,7 @@ func Appender(cfg *config.Config, db DB) store.Appender {
 
 type discard struct{}
 
-func (discard) Append(context.Context, []*presence.Batch) error { return nil }
+func (discard) Append(context.Context, []*model.Batch) error { return nil }
 
 // CacheFirst sends the queued cache writes before each commit of history. After a crash a user
 // resumes at the cached position, and the client does not resend a fix that was acknowledged.
@@ -28,7 +28,7 @@ type CacheFirst struct {
 }
 
 // Append implements store.Appender.
-func (c CacheFirst) Append(ctx context.Context, batches []*presence.Batch) error {
+func (c CacheFirst) Append(ctx context.Context, batches []*model.Batch) error {
 	c.Flush()
 	return c.History.Append(ctx, batches)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -19,7 +20,7 @@ type Histories struct {
 	Log    *slog.Logger
 	Now    func() time.Time
 	// DeleteArrivals runs before a range of history is deleted; device "" = all. It may be nil.
-	DeleteArrivals func(ctx context.Context, user store.UserRef, device presence.DeviceID, from, to presence.Millis) error
+	DeleteArrivals func(ctx context.Context, user store.UserRef, device model.DeviceID, from, to presence.Millis) error
 
 	cluster *Cluster // nil = a single node
 }
@@ -55,12 +56,12 @@ func (h *Histories) DeleteHistory(ctx context.Context, user presence.PublicID, f
 }
 
 // DeleteDeviceHistory implements ports.Histories.
-func (h *Histories) DeleteDeviceHistory(ctx context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis) error {
+func (h *Histories) DeleteDeviceHistory(ctx context.Context, user presence.PublicID, device model.DeviceID, from, to presence.Millis) error {
 	return h.delete(ctx, user, device, from, to, func(id presence.UserID) error { return h.DB.DeleteDeviceHistory(ctx, id, device, from, to) })
 }
 
 // delete removes what is stored in any case, but succeeds only if no node can store an earlier fix afterwards.
-func (h *Histories) delete(ctx context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis, remove func(presence.UserID) error) error {
+func (h *Histories) delete(ctx context.Context, user presence.PublicID, device model.DeviceID, from, to presence.Millis, remove func(presence.UserID) error) error {
 	u, err := h.DB.User(ctx, user)
 	if err != nil {
 		return account.GatewayError(err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
@@ -29,12 +30,12 @@ type Cluster struct {
 	// Route returns the way to a user's home, or nil for this node.
 	Route func(context.Context, ports.RouteQuery) (ports.Peer, error)
 
-	to func(presence.Node) http.RoundTripper
+	to func(mesh.Node) http.RoundTripper
 }
 
 // Join makes h ask the other nodes, and answer them.
 func (h *Histories) Join(net *peer.Net, c Cluster) {
-	c.to = func(node presence.Node) http.RoundTripper { return peer.Route{Net: net, Node: node} }
+	c.to = func(node mesh.Node) http.RoundTripper { return peer.Route{Net: net, Node: node} }
 	h.cluster = &c
 	commitCall.Handle(net, func(ctx context.Context, user presence.UserID) (struct{}, error) {
 		return struct{}{}, h.Writer.AwaitQueued(ctx, user)

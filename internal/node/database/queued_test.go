@@ -13,6 +13,8 @@ import (
 
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
@@ -26,13 +28,13 @@ type oneUser struct {
 	down  atomic.Bool
 }
 
-func (*oneUser) Durable(*presence.Batch) {}
+func (*oneUser) Durable(*model.Batch) {}
 
 func (*oneUser) User(context.Context, presence.PublicID) (store.User, error) {
 	return store.User{ID: 1}, nil
 }
 
-func (db *oneUser) Append(_ context.Context, batches []*presence.Batch) error {
+func (db *oneUser) Append(_ context.Context, batches []*model.Batch) error {
 	if db.down.Load() {
 		return store.ErrUnavailable
 	}
@@ -76,7 +78,7 @@ func TestADeletionSucceedsOnlyIfNoFixFollowsIt(t *testing.T) {
 					return w
 				}
 				h := &Histories{DB: db, Writer: newWriter(), Log: slog.New(slog.DiscardHandler), Now: time.Now}
-				queue, fix := h.Writer, &presence.Batch{User: 1, Fixes: make([]presence.Fix, 1)}
+				queue, fix := h.Writer, &model.Batch{User: 1, Fixes: make([]model.Fix, 1)}
 				if other := (silentHome{}); c.cluster {
 					queue, fix.CommitDelay = newWriter(), 900
 					h.cluster = &Cluster{
@@ -84,7 +86,7 @@ func TestADeletionSucceedsOnlyIfNoFixFollowsIt(t *testing.T) {
 							return &cluster.View{Others: []cluster.Member{{Node: 1, State: registry.Alive}}}
 						},
 						Route: func(context.Context, ports.RouteQuery) (ports.Peer, error) { return other, nil },
-						to:    func(presence.Node) http.RoundTripper { return other },
+						to:    func(mesh.Node) http.RoundTripper { return other },
 					}
 				}
 				db.fixes.Store(1)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -38,13 +39,13 @@ type DeletedFixes interface {
 }
 
 // digestOf covers what identifies a fix in a user's history.
-func digestOf(device presence.DeviceID, fix *presence.Fix) string {
+func digestOf(device model.DeviceID, fix *model.Fix) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %s", fix.Seq, fix.Stamp(), device))
 	return base64.RawURLEncoding.EncodeToString(sum[:9])
 }
 
 // noteDeleted stores the digests of each device's newest fixes in a range. Device "" means all.
-func (h *Histories) noteDeleted(ctx context.Context, user presence.UserID, device presence.DeviceID, from, to presence.Millis) error {
+func (h *Histories) noteDeleted(ctx context.Context, user presence.UserID, device model.DeviceID, from, to presence.Millis) error {
 	byDevice := h.newestFixes(ctx, user, device, from, to)
 	var digests []string
 	var newest presence.Millis
@@ -66,10 +67,10 @@ func (h *Histories) noteDeleted(ctx context.Context, user presence.UserID, devic
 
 // newestFixes returns each device's fixes in order. If history cannot be read, it returns
 // those that it has found, because the deletion matters more.
-func (h *Histories) newestFixes(ctx context.Context, user presence.UserID, device presence.DeviceID, from, to presence.Millis) map[presence.DeviceID][]presence.Fix {
+func (h *Histories) newestFixes(ctx context.Context, user presence.UserID, device model.DeviceID, from, to presence.Millis) map[model.DeviceID][]model.Fix {
 	ctx, cancel := context.WithTimeout(ctx, resentSearch)
 	defer cancel()
-	found, now := map[presence.DeviceID][]presence.Fix{}, h.Now()
+	found, now := map[model.DeviceID][]model.Fix{}, h.Now()
 	for _, age := range resentAges {
 		q := store.HistoryQuery{User: user, From: max(from, presence.Millis(now.Add(-age).UnixMilli())), To: to, Limit: resentPage}
 		if q.From >= q.To {
@@ -88,8 +89,8 @@ func (h *Histories) newestFixes(ctx context.Context, user presence.UserID, devic
 	return found
 }
 
-func (h *Histories) lastOfEachDevice(ctx context.Context, q store.HistoryQuery, device presence.DeviceID) (map[presence.DeviceID][]presence.Fix, error) {
-	found := map[presence.DeviceID][]presence.Fix{}
+func (h *Histories) lastOfEachDevice(ctx context.Context, q store.HistoryQuery, device model.DeviceID) (map[model.DeviceID][]model.Fix, error) {
+	found := map[model.DeviceID][]model.Fix{}
 	for {
 		page, err := h.DB.Query(ctx, q)
 		for _, row := range page.Rows {
@@ -103,7 +104,7 @@ func (h *Histories) lastOfEachDevice(ctx context.Context, q store.HistoryQuery, 
 	}
 }
 
-func lastResent(fixes []presence.Fix) []presence.Fix {
+func lastResent(fixes []model.Fix) []model.Fix {
 	return fixes[max(0, len(fixes)-resentPerDevice):]
 }
 
@@ -114,7 +115,7 @@ type withoutDeleted struct {
 }
 
 // Append implements store.Appender.
-func (w withoutDeleted) Append(ctx context.Context, batches []*presence.Batch) error {
+func (w withoutDeleted) Append(ctx context.Context, batches []*model.Batch) error {
 	since := mayBeResent(batches)
 	if len(since) == 0 {
 		return w.history.Append(ctx, batches)
@@ -130,7 +131,7 @@ func (w withoutDeleted) Append(ctx context.Context, batches []*presence.Batch) e
 	for i, b := range batches {
 		if digests := deleted[b.User]; len(digests) > 0 {
 			rest := *b // a batch is immutable
-			rest.Fixes = slices.DeleteFunc(slices.Clone(b.Fixes), func(fix presence.Fix) bool { return slices.Contains(digests, digestOf(b.Device, &fix)) })
+			rest.Fixes = slices.DeleteFunc(slices.Clone(b.Fixes), func(fix model.Fix) bool { return slices.Contains(digests, digestOf(b.Device, &fix)) })
 			kept[i] = &rest
 		}
 	}
@@ -138,7 +139,7 @@ func (w withoutDeleted) Append(ctx context.Context, batches []*presence.Batch) e
 }
 
 // mayBeResent returns the time of each user's earliest fix that has not just been taken.
-func mayBeResent(batches []*presence.Batch) map[presence.UserID]presence.Millis {
+func mayBeResent(batches []*model.Batch) map[presence.UserID]presence.Millis {
 	since := map[presence.UserID]presence.Millis{}
 	for _, b := range batches {
 		received := presence.Millis(b.Received / 1000)

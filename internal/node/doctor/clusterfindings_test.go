@@ -11,10 +11,10 @@ import (
 
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/migration"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestPeerFinding_NamesBlockedUDP(t *testing.T) {
@@ -30,7 +30,7 @@ func TestPeerFinding_NamesBlockedUDP(t *testing.T) {
 				_ = json.NewEncoder(w).Encode(membership.Identity{Name: "n1", Release: migration.Current, Now: time.Now(), WithoutUDP: []string{"n2", "n3"}})
 			}))
 		}()
-		row := registry.Row{Instance: presence.Instance{Name: "n1"}, Addresses: registry.Addresses{Link: c.Link}}
+		row := registry.Row{Instance: model.Instance{Name: "n1"}, Addresses: registry.Addresses{Link: c.Link}}
 		require.Equal(t, Finding{
 			Faulty, "node n1 at 127.0.0.1:7947 gets no answers to gossip over UDP", "open the port of cluster.gossip for UDP between it and n2, n3",
 		}, peerFinding(t.Context(), &c, new(membership.Identity), &row, 3))

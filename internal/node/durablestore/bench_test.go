@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/actor/durable"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
@@ -172,7 +173,7 @@ func (w *workload) probe(period time.Duration) (hides, calls []time.Duration) {
 	}
 	sos := func(on bool) time.Duration {
 		return timed(func(ctx context.Context) error {
-			_, err := w.db.SetSOS(ctx, &presence.Observation{User: w.user, On: on}, store.AlertRules{Now: w.service.millis()})
+			_, err := w.db.SetSOS(ctx, &model.Observation{User: w.user, On: on}, store.AlertRules{Now: w.service.millis()})
 			return err
 		})
 	}

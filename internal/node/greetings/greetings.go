@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/node/config"
@@ -26,7 +27,7 @@ type Store interface {
 	Reply(ctx context.Context, user presence.UserID, id, text, key string, now presence.Millis) error
 	CloseGreeting(ctx context.Context, user presence.UserID, id string, now presence.Millis) error
 	User(ctx context.Context, public presence.PublicID) (store.User, error)
-	SetPools(ctx context.Context, user presence.UserID, pools presence.Pools) error
+	SetPools(ctx context.Context, user presence.UserID, pools model.Pools) error
 }
 
 // Rules returns the rules that the store is to apply under a configuration.
@@ -93,7 +94,7 @@ func (s Service) announce(ctx context.Context, err error) error {
 }
 
 // SetPools implements ports.Pools.
-func (s Service) SetPools(ctx context.Context, user presence.PublicID, pools presence.Pools) error {
+func (s Service) SetPools(ctx context.Context, user presence.PublicID, pools model.Pools) error {
 	if !s.Config.Strangers.Enabled && pools != "" {
 		return ports.ErrNoStrangers
 	}

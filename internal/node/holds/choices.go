@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/links"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
@@ -130,7 +131,7 @@ type Rooms struct {
 func (t *Table) Rooms(r *account.Rooms) Rooms { return Rooms{r, t} }
 
 // Call implements ports.Rooms.
-func (r Rooms) Call(ctx context.Context, user presence.UserID, conn presence.ConnID, call *ports.RoomCall) (ports.RoomDone, error) {
+func (r Rooms) Call(ctx context.Context, user presence.UserID, conn model.ConnID, call *ports.RoomCall) (ports.RoomDone, error) {
 	var topic string
 	switch call.Op {
 	case "join", "leave":
@@ -160,9 +161,9 @@ type Strangers struct {
 func (t *Table) Strangers(s account.Strangers) Strangers { return Strangers{s, t} }
 
 // OptIn implements ports.Strangers.
-func (s Strangers) OptIn(ctx context.Context, user presence.UserID, change presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
+func (s Strangers) OptIn(ctx context.Context, user presence.UserID, change model.MeetingChange, pools model.Pools) (begin func(), err error) {
 	c := s.table.begin(ctx, user, "strangers")
-	optOut := presence.MeetingChange{Name: copyOf(change.Name), Card: copyOf(change.Card), Pool: copyOf(change.Pool), Linger: copyOf(change.Linger), EndMatches: change.EndMatches}
+	optOut := model.MeetingChange{Name: copyOf(change.Name), Card: copyOf(change.Card), Pool: copyOf(change.Pool), Linger: copyOf(change.Linger), EndMatches: change.EndMatches}
 	c.again = func(ctx context.Context) error {
 		begin, err := s.Strangers.OptIn(ctx, user, optOut, pools)
 		if err == nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -41,7 +42,7 @@ func (t *Table) Gather(ctx context.Context, user presence.UserID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, data := range replies {
-		var theirs map[presence.DeviceID]newestFix
+		var theirs map[model.DeviceID]newestFix
 		if cbor.Unmarshal(data, &theirs) != nil { // that node has no hold
 			continue
 		}

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
@@ -49,8 +50,8 @@ type Table struct {
 type hold struct {
 	end     presence.Millis
 	refused map[string]outcome // by subject; those that no later choice has replaced
-	newest  map[presence.DeviceID]newestFix
-	asked   map[presence.DeviceID]presence.ConnID // the sockets that were asked for a fix, and have sent none
+	newest  map[model.DeviceID]newestFix
+	asked   map[model.DeviceID]model.ConnID // the sockets that were asked for a fix, and have sent none
 }
 
 // outcome is what became of a choice. It crosses nodes as JSON.
@@ -115,7 +116,7 @@ func (t *Table) apply(o outcome) (changed bool) {
 		if !o.Refused || t.size.Load() >= maxUsers {
 			return false
 		}
-		h = &hold{refused: map[string]outcome{}, newest: map[presence.DeviceID]newestFix{}, asked: map[presence.DeviceID]presence.ConnID{}}
+		h = &hold{refused: map[string]outcome{}, newest: map[model.DeviceID]newestFix{}, asked: map[model.DeviceID]model.ConnID{}}
 		t.users.Store(o.User, h)
 		t.size.Add(1)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,8 +21,8 @@ func newTable() (*Table, *time.Time) {
 	return &Table{Now: func() time.Time { return now }, StaleAfter: 10 * time.Minute}, &now
 }
 
-func report(table *Table, device presence.DeviceID) (passes bool) {
-	b := &presence.Batch{User: 1, Device: device, Fixes: []presence.Fix{{At: geo.Point{Lat: 1, Lng: 1}, TS: table.now()}}}
+func report(table *Table, device model.DeviceID) (passes bool) {
+	b := &model.Batch{User: 1, Device: device, Fixes: []model.Fix{{At: geo.Point{Lat: 1, Lng: 1}, TS: table.now()}}}
 	return len(table.Screen(b).Fixes) == 1
 }
 
@@ -57,11 +58,11 @@ func TestHoldsAreBounded(t *testing.T) {
 	}
 	for i := range 100 {
 		require.ErrorIs(t, refuse(1, fmt.Sprint(i)), ports.ErrHeld)
-		require.False(t, report(table, presence.DeviceID(fmt.Sprint(i))))
+		require.False(t, report(table, model.DeviceID(fmt.Sprint(i))))
 	}
 	table.peers = new(peer.Net)
 	for i := range 100 {
-		require.True(t, table.AskForFix(1, presence.ConnID(i+1), presence.DeviceID(fmt.Sprint(i))))
+		require.True(t, table.AskForFix(1, model.ConnID(i+1), model.DeviceID(fmt.Sprint(i))))
 	}
 	table.peers = nil
 	require.Len(t, table.find(1).asked, user.MaxDevices)

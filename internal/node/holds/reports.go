@@ -7,17 +7,18 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // newestFix is where a device last was. If the actor has not been told, a still does not mean
 // the position that the actor has.
 type newestFix struct {
-	presence.Fix
+	model.Fix
 	Withheld bool
 	Rests    presence.Millis // when a still repeated it; 0 = none has
 
-	conn presence.ConnID // that delivered it; 0 = one of another node
+	conn model.ConnID // that delivered it; 0 = one of another node
 }
 
 // allows reports whether a position that was taken at ts may be shown.
@@ -28,14 +29,14 @@ func (h *hold) allows(ts, now presence.Millis) bool {
 	return min(ts, now) >= h.end
 }
 
-func (h *hold) note(device presence.DeviceID, f newestFix) {
+func (h *hold) note(device model.DeviceID, f newestFix) {
 	if _, known := h.newest[device]; known || len(h.newest) < user.MaxDevices {
 		h.newest[device] = f
 	}
 }
 
 // Screen returns what the user's actor may be told of b. A report without fixes keeps the session.
-func (t *Table) Screen(b *presence.Batch) *presence.Batch {
+func (t *Table) Screen(b *model.Batch) *model.Batch {
 	h := t.find(b.User)
 	if h == nil {
 		return b
@@ -53,7 +54,7 @@ func (t *Table) Screen(b *presence.Batch) *presence.Batch {
 }
 
 // ScreenRecalled is Screen for fixes from history. It notes none of them, because history may lack later ones.
-func (t *Table) ScreenRecalled(b *presence.Batch) *presence.Batch {
+func (t *Table) ScreenRecalled(b *model.Batch) *model.Batch {
 	h := t.find(b.User)
 	if h == nil {
 		return b
@@ -65,7 +66,7 @@ func (t *Table) ScreenRecalled(b *presence.Batch) *presence.Batch {
 }
 
 // screen returns the part of b that may be shown, and the device's newest fix after b.
-func (h *hold) screen(b *presence.Batch, now presence.Millis) (*presence.Batch, newestFix) {
+func (h *hold) screen(b *model.Batch, now presence.Millis) (*model.Batch, newestFix) {
 	screened, newest := *b, h.newest[b.Device]
 	if screened.Fixes = nil; !h.allows(b.Rests, now) {
 		screened.Rests = 0

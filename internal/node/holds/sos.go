@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/alerts"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
@@ -27,7 +28,7 @@ type SOS struct {
 func (t *Table) SOS(s alerts.Service) SOS { return SOS{s, t} }
 
 // PressSOS implements ports.SOS.
-func (s SOS) PressSOS(ctx context.Context, user presence.UserID, device presence.DeviceID, fixes ...presence.Fix) (friends, reachable int, err error) {
+func (s SOS) PressSOS(ctx context.Context, user presence.UserID, device model.DeviceID, fixes ...model.Fix) (friends, reachable int, err error) {
 	if len(fixes) == 0 {
 		s.table.Gather(ctx, user)
 		fixes = s.table.current(ctx, s.Store, user, device)
@@ -45,14 +46,14 @@ type history interface {
 
 // current returns the newest fix of a device, or of the user if that device has sent none. It
 // returns nothing if the actor has the fix, if it is stale, or if a fix from after the hold has replaced it.
-func (t *Table) current(ctx context.Context, db history, user presence.UserID, device presence.DeviceID) []presence.Fix {
+func (t *Table) current(ctx context.Context, db history, user presence.UserID, device model.DeviceID) []model.Fix {
 	h := t.find(user)
 	if h == nil {
 		return nil
 	}
 	t.mu.Lock()
 	anyDevice, end := h.newest[device].TS == 0, h.end
-	counts := func(id presence.DeviceID) bool { return id == device || anyDevice }
+	counts := func(id model.DeviceID) bool { return id == device || anyDevice }
 	var best newestFix
 	for id, f := range h.newest {
 		if f.TS > best.TS && counts(id) {
@@ -72,5 +73,5 @@ func (t *Table) current(ctx context.Context, db history, user presence.UserID, d
 			return nil
 		}
 	}
-	return []presence.Fix{best.Fix}
+	return []model.Fix{best.Fix}
 }

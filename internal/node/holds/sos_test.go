@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -29,7 +30,7 @@ func (h oneRow) Query(_ context.Context, q store.HistoryQuery) (page store.Histo
 // The tablet's fix is withheld, and the hold ends two minutes later. Only history has the next fix.
 func TestAnSOSTakesNoWithheldFixThatWasReplacedAfterTheHold(t *testing.T) {
 	for name, c := range map[string]struct {
-		sender, later presence.DeviceID
+		sender, later model.DeviceID
 		after         time.Duration
 		err           error
 		taken         bool
@@ -43,7 +44,7 @@ func TestAnSOSTakesNoWithheldFixThatWasReplacedAfterTheHold(t *testing.T) {
 		table, now := newTable()
 		require.ErrorIs(t, table.begin(t.Context(), 1, "a").end(t.Context(), true, ports.ErrUnavailable), ports.ErrHeld)
 		require.False(t, report(table, "tablet"))
-		next := presence.Fix{At: geo.Point{Lat: 2, Lng: 2}, TS: table.now() + presence.Millis(c.after.Milliseconds())}
+		next := model.Fix{At: geo.Point{Lat: 2, Lng: 2}, TS: table.now() + presence.Millis(c.after.Milliseconds())}
 		*now = now.Add(2 * time.Minute)
 		require.NoError(t, table.begin(t.Context(), 1, "a").end(t.Context(), true, nil))
 		*now = now.Add(2 * time.Minute)

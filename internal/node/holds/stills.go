@@ -2,6 +2,7 @@ package holds
 
 import (
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -9,7 +10,7 @@ import (
 // socket has delivered it, since a later one may have gone to another node. Any other socket must send the fix.
 
 // AskForFix reports whether a new socket must send the device's fix before its bare stills count.
-func (t *Table) AskForFix(id presence.UserID, conn presence.ConnID, device presence.DeviceID) bool {
+func (t *Table) AskForFix(id presence.UserID, conn model.ConnID, device model.DeviceID) bool {
 	h := t.find(id)
 	if h == nil {
 		return false
@@ -31,7 +32,7 @@ func (t *Table) AskForFix(id presence.UserID, conn presence.ConnID, device prese
 
 // forgetOldestSocket makes room in h.asked. The actor closes that socket too, if it is still open.
 func (h *hold) forgetOldestSocket() {
-	var oldest presence.DeviceID
+	var oldest model.DeviceID
 	for device, conn := range h.asked {
 		if first, found := h.asked[oldest]; !found || conn < first {
 			oldest = device
@@ -41,14 +42,14 @@ func (h *hold) forgetOldestSocket() {
 }
 
 // reportedSince reports whether the device's newest fix is from after the hold.
-func (h *hold) reportedSince(device presence.DeviceID, now presence.Millis) bool {
+func (h *hold) reportedSince(device model.DeviceID, now presence.Millis) bool {
 	last := h.newest[device]
 	return !last.Withheld && h.allows(last.TS, now)
 }
 
 // MustReconnect reports whether the hold is over, and the device's withheld fix has come another way
 // than through conn, such as over HTTP. Only a new socket can be asked for it.
-func (t *Table) MustReconnect(id presence.UserID, conn presence.ConnID, device presence.DeviceID) bool {
+func (t *Table) MustReconnect(id presence.UserID, conn model.ConnID, device model.DeviceID) bool {
 	h := t.find(id)
 	if h == nil {
 		return false
@@ -61,7 +62,7 @@ func (t *Table) MustReconnect(id presence.UserID, conn presence.ConnID, device p
 
 // Still reports whether the actor must not be told that a device has not moved. If conn has delivered the
 // device's withheld fix and the hold is over, it also returns the report that says where the device rests.
-func (t *Table) Still(id presence.UserID, conn presence.ConnID, device presence.DeviceID) (instead *presence.Batch, withheld bool) {
+func (t *Table) Still(id presence.UserID, conn model.ConnID, device model.DeviceID) (instead *model.Batch, withheld bool) {
 	h := t.find(id)
 	if h == nil {
 		return nil, false
@@ -80,5 +81,5 @@ func (t *Table) Still(id presence.UserID, conn presence.ConnID, device presence.
 	}
 	last.TS, last.Withheld = now, false
 	h.newest[device] = last
-	return &presence.Batch{User: id, Device: device, Conn: conn, Fixes: []presence.Fix{last.Fix}, Received: presence.Micros(now) * 1000, Rests: now}, true
+	return &model.Batch{User: id, Device: device, Conn: conn, Fixes: []model.Fix{last.Fix}, Received: presence.Micros(now) * 1000, Rests: now}, true
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -16,9 +17,9 @@ const introductionLifetime = 30 * 24 * time.Hour
 // IntroductionStore keeps the friend requests that users are offered.
 type IntroductionStore interface {
 	Introduce(ctx context.Context, via, user presence.UserID, others []presence.UserID, invited bool, expires presence.Millis) error
-	Introductions(ctx context.Context, user presence.UserID, now presence.Millis) ([]presence.Person, error)
+	Introductions(ctx context.Context, user presence.UserID, now presence.Millis) ([]model.Person, error)
 	InviterName(ctx context.Context, invite store.Secret) (string, error)
-	InviteIntroductions(ctx context.Context, invite store.Secret, now presence.Millis) ([]presence.Person, error)
+	InviteIntroductions(ctx context.Context, invite store.Secret, now presence.Millis) ([]model.Person, error)
 	DismissIntroduction(ctx context.Context, user presence.UserID, other presence.PublicID) error
 }
 
@@ -58,7 +59,7 @@ func (s Service) Introduce(ctx context.Context, via presence.UserID, a, b presen
 }
 
 // Introductions implements ports.OwnInvites.
-func (s Service) Introductions(ctx context.Context, user presence.UserID) ([]presence.Person, error) {
+func (s Service) Introductions(ctx context.Context, user presence.UserID) ([]model.Person, error) {
 	all, err := s.Store.Introductions(ctx, user, s.after(0))
 	return all, account.GatewayError(err)
 }
@@ -84,7 +85,7 @@ func (s Service) InviteIntroducing(ctx context.Context, key string, inviter pres
 }
 
 // IntroducedBy implements ports.OwnInvites.
-func (s Service) IntroducedBy(ctx context.Context, invite string) ([]presence.Person, error) {
+func (s Service) IntroducedBy(ctx context.Context, invite string) ([]model.Person, error) {
 	all, err := s.Store.InviteIntroductions(ctx, hash(invite), s.after(0))
 	return all, account.GatewayError(err)
 }

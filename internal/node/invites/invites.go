@@ -14,6 +14,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
@@ -31,7 +32,7 @@ const (
 // Store is the part of the database that a Service needs besides that of its Accounts.
 type Store interface {
 	AddBrowserInvite(ctx context.Context, key, invite store.Secret, expires presence.Millis) error
-	AddMemberInvite(ctx context.Context, key, invite store.Secret, s presence.SignIn, limit int, now presence.Millis) (presence.UserID, error)
+	AddMemberInvite(ctx context.Context, key, invite store.Secret, s model.SignIn, limit int, now presence.Millis) (presence.UserID, error)
 	AbandonedUser(ctx context.Context, expired presence.Millis) (presence.PublicID, error)
 	CancelSignIns(ctx context.Context, user presence.UserID) error
 	IntroductionStore
@@ -55,7 +56,7 @@ func (s Service) after(d time.Duration) presence.Millis {
 
 // InviteBrowser implements ports.OwnInvites.
 func (s Service) InviteBrowser(ctx context.Context, key string) (ports.OwnInvite, error) {
-	invite := ports.OwnInvite{Secret: presence.SignInPrefix + rand.Text(), Expires: s.after(browserLifetime)}
+	invite := ports.OwnInvite{Secret: model.SignInPrefix + rand.Text(), Expires: s.after(browserLifetime)}
 	return invite, account.GatewayError(s.Store.AddBrowserInvite(ctx, hash(key), hash(invite.Secret), invite.Expires))
 }
 
@@ -71,8 +72,8 @@ func (s Service) inviteMember(ctx context.Context, key string, inviter presence.
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeTimeout)
 	defer cancel()
-	invite := ports.OwnInvite{User: newID(name), Secret: presence.SignInPrefix + rand.Text(), Expires: s.after(memberLifetime)}
-	signIn := presence.SignIn{User: invite.User, Name: name, Expires: invite.Expires}
+	invite := ports.OwnInvite{User: newID(name), Secret: model.SignInPrefix + rand.Text(), Expires: s.after(memberLifetime)}
+	signIn := model.SignIn{User: invite.User, Name: name, Expires: invite.Expires}
 	id, err := s.Store.AddMemberInvite(ctx, hash(key), hash(invite.Secret), signIn, ports.MaxMemberInvites, s.after(0))
 	if errors.Is(err, store.ErrTaken) {
 		return ports.OwnInvite{}, fmt.Errorf("%w: the random user id is taken", ports.ErrUnavailable)

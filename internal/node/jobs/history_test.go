@@ -8,10 +8,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/testkit/s3test"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestArchive_ANodeWithoutTheLeaseWritesObjects(t *testing.T) {
@@ -25,7 +25,7 @@ func TestArchive_ANodeWithoutTheLeaseWritesObjects(t *testing.T) {
 	defer func() { require.NoError(t, db.Close()) }()
 	ann, _, err := db.Ensure(ctx, "ann", 1)
 	require.NoError(t, err)
-	require.NoError(t, db.Append(ctx, []*presence.Batch{{User: ann.ID, Fixes: []presence.Fix{{TS: 1_600_000_000_000}}}}))
+	require.NoError(t, db.Append(ctx, []*model.Batch{{User: ann.ID, Fixes: []model.Fix{{TS: 1_600_000_000_000}}}}))
 	require.NoError(t, db.PackHistory(ctx, true, func(string, int) {}))
 	_, err = db.Lease(ctx, "history-archive", "another", time.Hour)
 	require.NoError(t, err)

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/liveness"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/store"
@@ -20,7 +21,7 @@ type RoomSweep struct {
 	Place    *liveness.Place
 	Now      func() time.Time
 	Log      *slog.Logger
-	unserved map[presence.RoomKey]store.Roster // at the previous pass
+	unserved map[model.RoomKey]store.Roster // at the previous pass
 }
 
 // Run makes one pass per interval until ctx ends.
@@ -39,7 +40,7 @@ func (s *RoomSweep) Run(ctx context.Context, interval time.Duration) {
 // Pass ends the visits that the previous pass found, unless their room was served since.
 func (s *RoomSweep) Pass(ctx context.Context) error {
 	previous := s.unserved
-	s.unserved = map[presence.RoomKey]store.Roster{}
+	s.unserved = map[model.RoomKey]store.Roster{}
 	if s.Place.Paused() {
 		return nil // Redis may be down, and then no room is served
 	}
@@ -52,7 +53,7 @@ func (s *RoomSweep) Pass(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if row, _ := reply.(registry.RoomRow); row.Owner != (presence.Instance{}) && !row.Hidden {
+		if row, _ := reply.(registry.RoomRow); row.Owner != (model.Instance{}) && !row.Hidden {
 			continue
 		}
 		roster, err := s.Store.Roster(ctx, key, presence.Millis(s.Now().UnixMilli()))

@@ -10,7 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // MaxRestarts is the restart limit of each built-in actor.
@@ -30,12 +30,12 @@ func Users(newUser host.Factory, grace time.Duration) host.Spec {
 
 // Rooms returns the kind of the rooms.
 func Rooms(c *room.Config) host.Spec {
-	newRoom := func(id uint64, _ time.Time) actors.Core { return room.New(c, presence.RoomKey(id)) }
+	newRoom := func(id uint64, _ time.Time) actors.Core { return room.New(c, model.RoomKey(id)) }
 	return host.Spec{Kind: actors.RoomKind, New: newRoom, Policy: onDemand, Broadcast: true}
 }
 
 // Strangers returns the kinds of the cells and the mirror, or none if rules is nil.
-func Strangers(rules *presence.Strangers, cells host.Placer) []host.Spec {
+func Strangers(rules *model.Strangers, cells host.Placer) []host.Spec {
 	if rules == nil {
 		return nil
 	}

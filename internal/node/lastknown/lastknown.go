@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/internal/work/job"
@@ -27,14 +28,14 @@ const (
 type Store interface {
 	store.LastKnown
 	// LastKnownOrWithheld adds a Sighting without a Position for each friend whose position is withheld.
-	LastKnownOrWithheld(ctx context.Context, viewer presence.UserID, since, now presence.Millis) ([]presence.Sighting, error)
+	LastKnownOrWithheld(ctx context.Context, viewer presence.UserID, since, now presence.Millis) ([]model.Sighting, error)
 }
 
 // Positions writes, reads and expires last known positions. Beyond maxQueuedPositions,
 // updates are dropped, and friends keep an older position.
 type Positions struct {
-	Queue *backlog.Writer[*presence.LastKnown]
-	Rooms *backlog.Writer[*presence.KeptPosition] // from NewRoomQueue
+	Queue *backlog.Writer[*model.LastKnown]
+	Rooms *backlog.Writer[*model.KeptPosition] // from NewRoomQueue
 
 	store  Store
 	keep   time.Duration // 0 = off; what is stored is deleted
@@ -45,7 +46,7 @@ type Positions struct {
 
 // New returns the positions in db, which expire after keep.
 func New(db Store, keep time.Duration, now func() time.Time, log *slog.Logger) *Positions {
-	return &Positions{store: db, keep: keep, now: now, log: log, Queue: backlog.New(backlog.Config[*presence.LastKnown]{
+	return &Positions{store: db, keep: keep, now: now, log: log, Queue: backlog.New(backlog.Config[*model.LastKnown]{
 		Name: "last_known", Limit: maxQueuedPositions, Batch: positionBatch, Pause: positionPause, Write: db.SaveLastKnown,
 	})}
 }
@@ -53,16 +54,16 @@ func New(db Store, keep time.Duration, now func() time.Time, log *slog.Logger) *
 // Connect lets the users' actors save and read.
 func (k *Positions) Connect(services *host.Services, users *user.Config) {
 	users.LastKnown, users.SpareWrites = k.keep, k.newSpareWrites()
-	host.HandleCast(services, func(update *presence.LastKnown) { k.Queue.Add(update) })
-	host.HandleCast(services, func(update *presence.KeptPosition) { k.Rooms.Add(update) })
+	host.HandleCast(services, func(update *model.LastKnown) { k.Queue.Add(update) })
+	host.HandleCast(services, func(update *model.KeptPosition) { k.Rooms.Add(update) })
 	host.HandleCall(services, k.read)
 }
 
 // NewRoomQueue returns the queue for members' last positions in kept rooms.
-func NewRoomQueue(db store.KeptRooms) *backlog.Writer[*presence.KeptPosition] {
-	return backlog.New(backlog.Config[*presence.KeptPosition]{
+func NewRoomQueue(db store.KeptRooms) *backlog.Writer[*model.KeptPosition] {
+	return backlog.New(backlog.Config[*model.KeptPosition]{
 		Name: "room_positions", Limit: maxQueuedPositions, Batch: positionBatch, Pause: roomPause, Write: db.SaveRoomPositions,
-		Key: func(p *presence.KeptPosition) any { return [2]uint64{uint64(p.Room), uint64(p.User)} },
+		Key: func(p *model.KeptPosition) any { return [2]uint64{uint64(p.Room), uint64(p.User)} },
 	})
 }
 
@@ -75,7 +76,7 @@ func (k *Positions) Collect(ctx context.Context, h *host.Host) {
 }
 
 // read writes the queue first, so that a friend who has just begun to hide is up to date.
-func (k *Positions) read(ctx context.Context, r *actors.ReadLastKnown) ([]presence.Sighting, error) {
+func (k *Positions) read(ctx context.Context, r *actors.ReadLastKnown) ([]model.Sighting, error) {
 	if r.Held != nil && !k.shares.outdate(r.Viewer, r.Held) {
 		return nil, nil
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestSpareWrites_AreBoundedAndWaitForTheStore(t *testing.T) {
@@ -26,7 +26,7 @@ func TestSpareWrites_AreBoundedAndWaitForTheStore(t *testing.T) {
 	require.Equal(t, 50, allowedAfter(time.Hour))
 	require.Equal(t, 5, allowedAfter(time.Second))
 	for range positionBatch {
-		positions.Queue.Add(new(presence.LastKnown))
+		positions.Queue.Add(new(model.LastKnown))
 	}
 	require.Zero(t, allowedAfter(time.Hour))
 }

@@ -7,14 +7,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // history has the fixes of the device "tablet".
 type history struct {
 	store.Store
-	fixes []presence.Fix
+	fixes []model.Fix
 }
 
 func (h history) Query(_ context.Context, q store.HistoryQuery) (page store.HistoryPage, _ error) {
@@ -28,15 +28,15 @@ func (h history) Query(_ context.Context, q store.HistoryQuery) (page store.Hist
 
 func TestLoad_FindsTheAnchorOfADeviceThatAStillHasRestarted(t *testing.T) {
 	earlier, last := geo.Point{Lat: 1, Lng: 1}, geo.Point{Lat: 2, Lng: 2}
-	anchor := func(accuracy float32) *presence.Fix {
-		db := history{fixes: []presence.Fix{{At: earlier, TS: 1000, Accuracy: 10}, {At: last, TS: 2000, Accuracy: accuracy}}}
+	anchor := func(accuracy float32) *model.Fix {
+		db := history{fixes: []model.Fix{{At: earlier, TS: 1000, Accuracy: 10}, {At: last, TS: 2000, Accuracy: accuracy}}}
 		var saved savedLeads
-		devices := []presence.LeadDevice{{ID: "phone"}, {ID: "tablet", AnchorTS: 5000, Sighting: presence.DeviceSighting{TS: 2000, Vouched: 5000}}}
-		require.NoError(t, save(t.Context(), &saved, []*presence.Lead{{User: 1, Devices: devices}}))
+		devices := []model.LeadDevice{{ID: "phone"}, {ID: "tablet", AnchorTS: 5000, Sighting: model.DeviceSighting{TS: 2000, Vouched: 5000}}}
+		require.NoError(t, save(t.Context(), &saved, []*model.Lead{{User: 1, Devices: devices}}))
 		return Load(t.Context(), db, 1, saved.rows[0].State).Devices[1].Anchor
 	}
 
-	require.Equal(t, &presence.Fix{At: last, TS: 5000, Accuracy: 10}, anchor(10))
+	require.Equal(t, &model.Fix{At: last, TS: 5000, Accuracy: 10}, anchor(10))
 	require.Nil(t, anchor(1500), "a coarse fix is no anchor, and the one before it may be withheld")
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/presence"
@@ -22,27 +23,27 @@ const (
 
 // Writer stores the newest record of each user's leading device in the background.
 // Beyond maxQueuedLeads, records are dropped; the user's actor saves again periodically.
-type Writer = backlog.Writer[*presence.Lead]
+type Writer = backlog.Writer[*model.Lead]
 
 // NewWriter returns a Writer that stores records in db.
 func NewWriter(db store.Leads) *Writer {
-	return backlog.New(backlog.Config[*presence.Lead]{
+	return backlog.New(backlog.Config[*model.Lead]{
 		Name: "leads", Limit: maxQueuedLeads, Batch: leadBatch, Pause: leadPause,
-		Key:   func(l *presence.Lead) any { return l.User },
-		Write: func(ctx context.Context, some []*presence.Lead) error { return save(ctx, db, some) },
+		Key:   func(l *model.Lead) any { return l.User },
+		Write: func(ctx context.Context, some []*model.Lead) error { return save(ctx, db, some) },
 	})
 }
 
 // entry is an element of the stored array. The first also has the fields of the whole record, because
 // the stored form is an array in all releases.
 type entry struct {
-	presence.LeadDevice
-	Horizon presence.Millis  `json:"horizon,omitempty"`
-	Rev     uint64           `json:"rev,omitempty"`
-	Held    presence.HeldFix `json:"held,omitzero"`
+	model.LeadDevice
+	Horizon presence.Millis `json:"horizon,omitempty"`
+	Rev     uint64          `json:"rev,omitempty"`
+	Held    model.HeldFix   `json:"held,omitzero"`
 }
 
-func save(ctx context.Context, db store.Leads, some []*presence.Lead) error {
+func save(ctx context.Context, db store.Leads, some []*model.Lead) error {
 	rows := make([]store.Lead, len(some))
 	for i, l := range some {
 		entries := make([]entry, len(l.Devices))
@@ -61,12 +62,12 @@ func save(ctx context.Context, db store.Leads, some []*presence.Lead) error {
 }
 
 // Load decodes the record of a user's devices and, if there are several, reads their fixes.
-func Load(ctx context.Context, db store.Store, id presence.UserID, state string) *presence.Lead {
+func Load(ctx context.Context, db store.Store, id presence.UserID, state string) *model.Lead {
 	var entries []entry
 	if json.Unmarshal([]byte(state), &entries) != nil || len(entries) == 0 {
-		return &presence.Lead{User: id} // missing or damaged; the actor writes a new one
+		return &model.Lead{User: id} // missing or damaged; the actor writes a new one
 	}
-	devices := make([]presence.LeadDevice, len(entries))
+	devices := make([]model.LeadDevice, len(entries))
 	for i := range entries {
 		devices[i] = entries[i].LeadDevice
 	}
@@ -78,11 +79,11 @@ func Load(ctx context.Context, db store.Store, id presence.UserID, state string)
 			}
 		}
 	}
-	return &presence.Lead{User: id, Devices: devices, Horizon: entries[0].Horizon, Rev: entries[0].Rev, Held: entries[0].Held}
+	return &model.Lead{User: id, Devices: devices, Horizon: entries[0].Horizon, Rev: entries[0].Rev, Held: entries[0].Held}
 }
 
 // anchorOf returns the fix from which the movement of a device is measured, or nil.
-func anchorOf(ctx context.Context, db store.Store, id presence.UserID, d *presence.LeadDevice) *presence.Fix {
+func anchorOf(ctx context.Context, db store.Store, id presence.UserID, d *model.LeadDevice) *model.Fix {
 	if fix := newestFix(ctx, db, id, d.ID, d.AnchorTS, d.AnchorTS+1); fix != nil {
 		return fix
 	}
@@ -102,7 +103,7 @@ func anchorOf(ctx context.Context, db store.Store, id presence.UserID, d *presen
 
 // newestFix returns the last fix of a device in [from, to), or nil. Unreadable
 // history must not keep a user from their friends, so it counts as empty.
-func newestFix(ctx context.Context, db store.Store, id presence.UserID, device presence.DeviceID, from, to presence.Millis) *presence.Fix {
+func newestFix(ctx context.Context, db store.Store, id presence.UserID, device model.DeviceID, from, to presence.Millis) *model.Fix {
 	page, err := db.Query(ctx, store.HistoryQuery{User: id, From: from, To: to, Limit: leadRows})
 	if err != nil {
 		return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/domain/followlink"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -24,8 +25,8 @@ const writeTimeout = 10 * time.Second
 type Store interface {
 	CreateLink(ctx context.Context, user presence.UserID, l followlink.Link, now presence.Millis) error
 	Links(ctx context.Context, user presence.UserID, now presence.Millis) ([]followlink.Link, error)
-	WatchLink(ctx context.Context, room presence.RoomID, g store.NewGuest, now presence.Millis) (viewer, sharer presence.Stay, err error)
-	CloseRoom(ctx context.Context, id presence.RoomID, by presence.UserID, now presence.Millis) (presence.RoomKey, error)
+	WatchLink(ctx context.Context, room presence.RoomID, g store.NewGuest, now presence.Millis) (viewer, sharer model.Stay, err error)
+	CloseRoom(ctx context.Context, id presence.RoomID, by presence.UserID, now presence.Millis) (model.RoomKey, error)
 }
 
 // Service implements ports.FollowLinks and ports.Viewers.

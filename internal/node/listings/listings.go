@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/internal/work/job"
@@ -22,8 +23,8 @@ const maxQueued = 1 << 18
 
 // record is a listing or a look; the other is zero.
 type record struct {
-	listing presence.Listing
-	look    presence.Looking
+	listing model.Listing
+	look    model.Looking
 }
 
 // Members tells how the other nodes of a cluster differ from this one.
@@ -45,7 +46,7 @@ type Service struct {
 	Members Members // nil = a single node
 
 	db    Store
-	rules *presence.Strangers // nil = strangers are disabled
+	rules *model.Strangers // nil = strangers are disabled
 	now   func() time.Time
 	log   *slog.Logger
 
@@ -53,7 +54,7 @@ type Service struct {
 }
 
 // New returns a Service, which writes while Queue's job runs.
-func New(db Store, rules *presence.Strangers, now func() time.Time, log *slog.Logger) *Service {
+func New(db Store, rules *model.Strangers, now func() time.Time, log *slog.Logger) *Service {
 	s := &Service{db: db, rules: rules, now: now, log: log, failures: failures{logged: map[logKey]time.Time{}}}
 	s.Queue = backlog.New(backlog.Config[record]{
 		Name: "listings", Limit: maxQueued, Batch: store.MaxListings, Write: s.write,
@@ -68,16 +69,16 @@ func (s *Service) Connect(services *host.Services) {
 		return
 	}
 	s.rules.Stored = true
-	host.HandleCast(services, func(l presence.Listing) { s.Queue.Add(record{listing: l}) })
-	host.HandleCast(services, func(l presence.Looking) { s.Queue.Add(record{look: l}) })
+	host.HandleCast(services, func(l model.Listing) { s.Queue.Add(record{listing: l}) })
+	host.HandleCast(services, func(l model.Looking) { s.Queue.Add(record{look: l}) })
 	host.HandleCast(services, s.note)
 	host.HandleCall(services, s.read)
 	host.HandleCall(services, s.lingers)
 }
 
 func (s *Service) write(ctx context.Context, some []record) error {
-	var listings []presence.Listing
-	var looks []presence.Looking
+	var listings []model.Listing
+	var looks []model.Looking
 	for _, r := range some {
 		if r.look.User != 0 {
 			looks = append(looks, r.look)
@@ -113,7 +114,7 @@ func (s *Service) read(ctx context.Context, r *actors.ReadListed) (*actors.Liste
 			continue
 		}
 		listed.People = append(listed.People, actors.Attendee{
-			User: p.User, At: p.At, Name: p.Name, Card: p.Card, Pool: p.Pool, Seen: presence.LatelyAt(tick - p.Heard),
+			User: p.User, At: p.At, Name: p.Name, Card: p.Card, Pool: p.Pool, Seen: model.LatelyAt(tick - p.Heard),
 		})
 	}
 	return listed, err

@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/holds"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -19,17 +20,17 @@ import (
 // that nothing is lost.
 type Users struct {
 	Host   *host.Host
-	Record func(b *presence.Batch)               // puts b into history, and never waits
+	Record func(b *model.Batch)                  // puts b into history, and never waits
 	Commit func()                                // cancels the CommitDelay of what was recorded
 	Leave  func(user presence.UserID, http bool) // the user has hung up, or reported over HTTP
-	Track  func(b *presence.Batch)               // b came over HTTP
+	Track  func(b *model.Batch)                  // b came over HTTP
 	Holds  *holds.Table
 }
 
 func (l Users) admit(to actors.Address) { _ = l.Host.Admit(context.Background(), to) }
 
 // Attach adds a connection, and starts the user's actor if there is none.
-func (l Users) Attach(user presence.UserID, conn presence.ConnID, device presence.DeviceID, radius float32) {
+func (l Users) Attach(user presence.UserID, conn model.ConnID, device model.DeviceID, radius float32) {
 	to := actors.User(user)
 	l.admit(to)
 	l.Host.Start(to, &actors.Attach{Conn: conn, Device: device, Radius: radius})
@@ -42,13 +43,13 @@ const maxQueuedLogins = 64
 func (l Users) Behind() bool { return l.Host.QueuedLogins() > maxQueuedLogins }
 
 // Detach removes a connection. It never waits, since it lowers the load.
-func (l Users) Detach(user presence.UserID, conn presence.ConnID) {
+func (l Users) Detach(user presence.UserID, conn model.ConnID) {
 	l.Host.Send(actors.User(user), &actors.Detach{Conn: conn})
 	l.Leave(user, false)
 }
 
 // CutOff implements ports.Live.
-func (l Users) CutOff(user presence.UserID, conn presence.ConnID) {
+func (l Users) CutOff(user presence.UserID, conn model.ConnID) {
 	l.Host.Send(actors.User(user), &actors.Detach{Conn: conn, CutOff: true})
 	l.Leave(user, false)
 }
@@ -56,13 +57,13 @@ func (l Users) CutOff(user presence.UserID, conn presence.ConnID) {
 // Report tells the user's actor, which it starts if there is none, and then history,
 // which acknowledges the fixes. In this order a client that has the acknowledgement and
 // asks for its view gets one from an actor that knows of the fixes.
-func (l Users) Report(b *presence.Batch) {
+func (l Users) Report(b *model.Batch) {
 	l.admit(actors.User(b.User))
 	l.report(b)
 }
 
 // TryReport implements ports.Live.
-func (l Users) TryReport(b *presence.Batch) bool {
+func (l Users) TryReport(b *model.Batch) bool {
 	if l.Host.Overloaded(actors.User(b.User)) {
 		return false
 	}
@@ -71,7 +72,7 @@ func (l Users) TryReport(b *presence.Batch) bool {
 }
 
 // TryRest implements ports.Live.
-func (l Users) TryRest(user presence.UserID, conn presence.ConnID, device presence.DeviceID) bool {
+func (l Users) TryRest(user presence.UserID, conn model.ConnID, device model.DeviceID) bool {
 	if l.Host.Overloaded(actors.User(user)) {
 		return false
 	}
@@ -79,7 +80,7 @@ func (l Users) TryRest(user presence.UserID, conn presence.ConnID, device presen
 	return true
 }
 
-func (l Users) rest(id presence.UserID, conn presence.ConnID, device presence.DeviceID) {
+func (l Users) rest(id presence.UserID, conn model.ConnID, device model.DeviceID) {
 	switch instead, withheld := l.Holds.Still(id, conn, device); {
 	case !withheld:
 		l.Host.Send(actors.User(id), &actors.Rest{Device: device, Conn: conn})
@@ -88,10 +89,10 @@ func (l Users) rest(id presence.UserID, conn presence.ConnID, device presence.De
 	}
 }
 
-func (l Users) report(b *presence.Batch) {
+func (l Users) report(b *model.Batch) {
 	l.Host.Start(actors.User(b.User), user.NewReport(l.Holds.Screen(b)))
 	l.Record(b)
-	if b.Conn >= presence.FirstWaiter && !b.More {
+	if b.Conn >= model.FirstWaiter && !b.More {
 		l.Leave(b.User, true)
 		l.Track(b)
 	}
@@ -101,54 +102,54 @@ func (l Users) report(b *presence.Batch) {
 func (l Users) Hurry() { l.Commit() }
 
 // Rest says that the user has not moved.
-func (l Users) Rest(user presence.UserID, conn presence.ConnID, device presence.DeviceID) {
+func (l Users) Rest(user presence.UserID, conn model.ConnID, device model.DeviceID) {
 	l.admit(actors.User(user))
 	l.rest(user, conn, device)
 }
 
 // RestAt implements ports.Live.
-func (l Users) RestAt(b *presence.Batch) {
+func (l Users) RestAt(b *model.Batch) {
 	to := actors.User(b.User)
 	l.admit(to)
 	l.Host.Send(to, user.NewReport(l.Holds.Screen(b)))
 }
 
 // AskForFix implements ports.Live.
-func (l Users) AskForFix(user presence.UserID, conn presence.ConnID, device presence.DeviceID) bool {
+func (l Users) AskForFix(user presence.UserID, conn model.ConnID, device model.DeviceID) bool {
 	return l.Holds.AskForFix(user, conn, device)
 }
 
 // MustReconnect implements ports.Live.
-func (l Users) MustReconnect(user presence.UserID, conn presence.ConnID, device presence.DeviceID) bool {
+func (l Users) MustReconnect(user presence.UserID, conn model.ConnID, device model.DeviceID) bool {
 	return l.Holds.MustReconnect(user, conn, device)
 }
 
 // SetRadius implements ports.Live.
-func (l Users) SetRadius(user presence.UserID, conn presence.ConnID, radius float32) {
+func (l Users) SetRadius(user presence.UserID, conn model.ConnID, radius float32) {
 	to := actors.User(user)
 	l.admit(to)
 	l.Host.Send(to, &actors.SetRadius{Radius: radius, Conn: conn})
 }
 
 // WatchSelf implements ports.Live.
-func (l Users) WatchSelf(user presence.UserID, conn presence.ConnID) {
+func (l Users) WatchSelf(user presence.UserID, conn model.ConnID) {
 	l.Host.Send(actors.User(user), &actors.WatchSelf{Conn: conn})
 }
 
 // WatchAbsent implements ports.Live.
-func (l Users) WatchAbsent(user presence.UserID, conn presence.ConnID) {
+func (l Users) WatchAbsent(user presence.UserID, conn model.ConnID) {
 	l.Host.Send(actors.User(user), &actors.WatchAbsent{Conn: conn})
 }
 
 // TakeLead implements ports.Live.
-func (l Users) TakeLead(user presence.UserID, device presence.DeviceID) {
+func (l Users) TakeLead(user presence.UserID, device model.DeviceID) {
 	to := actors.User(user)
 	l.admit(to)
 	l.Host.Send(to, &actors.TakeLead{Device: device})
 }
 
 // SetView implements ports.Live.
-func (l Users) SetView(user presence.UserID, conn presence.ConnID, on bool) {
+func (l Users) SetView(user presence.UserID, conn model.ConnID, on bool) {
 	to := actors.User(user)
 	l.admit(to)
 	l.Host.Send(to, &actors.SetView{Conn: conn, On: on})
@@ -158,18 +159,18 @@ func (l Users) SetView(user presence.UserID, conn presence.ConnID, on bool) {
 type Far struct{ Host *host.Host }
 
 // Watch implements ports.Far. Like the calls of Users, it waits while the shard is overloaded.
-func (f Far) Watch(user presence.UserID, conn presence.ConnID, on bool) {
+func (f Far) Watch(user presence.UserID, conn model.ConnID, on bool) {
 	to := actors.User(user)
 	_ = f.Host.Admit(context.Background(), to)
 	f.Host.Send(to, &actors.WatchFar{Conn: conn, On: on})
 }
 
 // Friends implements ports.Far. A user who is offline sees nobody.
-func (f Far) Friends(ctx context.Context, user presence.UserID) ([]presence.Near, error) {
+func (f Far) Friends(ctx context.Context, user presence.UserID) ([]model.Near, error) {
 	answer, err := f.Host.Ask(ctx, actors.User(user), func(ask actors.Ask) actors.Message { return &actors.ListFriends{Ask: ask} })
 	if err != nil && !errors.Is(err, host.ErrNoActor) && !errors.Is(err, host.ErrStopped) {
 		return nil, fmt.Errorf("%w: %w", ports.ErrUnavailable, err)
 	}
-	friends, _ := answer.([]presence.Near)
+	friends, _ := answer.([]model.Near)
 	return friends, nil
 }

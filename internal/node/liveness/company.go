@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/work/spread"
 	"github.com/kith-nearby/kith/presence"
@@ -26,8 +27,8 @@ type company struct {
 	fail        func(error) // ends the node
 
 	mu   sync.Mutex
-	over bool                             // this node ends because of another
-	seen map[presence.Instance]*companion // in the last listing; at most registry.MaxInstances
+	over bool                          // this node ends because of another
+	seen map[model.Instance]*companion // in the last listing; at most registry.MaxInstances
 }
 
 // companion is an instance of another name whose beat is fresh.
@@ -49,7 +50,7 @@ func (c *company) gauge() prometheus.Collector {
 	}, func() float64 { return float64(len(c.beating())) })
 }
 
-func (c *company) beating() (all []presence.Instance) {
+func (c *company) beating() (all []model.Instance) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i, one := range c.seen {
@@ -65,7 +66,7 @@ func (c *company) beating() (all []presence.Instance) {
 func (c *company) note(list registry.Listing, Fresh func(*registry.Row, presence.Millis) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	seen := map[presence.Instance]*companion{}
+	seen := map[model.Instance]*companion{}
 	for i := range list.Rows {
 		row := &list.Rows[i]
 		if row.Name == c.name || row.State != registry.Live || !Fresh(row, list.Now) {
@@ -107,11 +108,11 @@ func (c *company) judge(rows []registry.Row) {
 }
 
 // Older orders instances by when they registered.
-func Older(a, b presence.Instance) bool {
+func Older(a, b model.Instance) bool {
 	return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Name, b.Name)) < 0
 }
 
-func (c *company) beside(i presence.Instance) error {
+func (c *company) beside(i model.Instance) error {
 	return fmt.Errorf("instance %s is live in stage %q of this redis, and nodes without cluster.secret do not connect to each other: their users would not see one another; stop it, or set another redis.stage, or form a cluster (docs/cluster.md)", i, c.stage)
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -26,7 +27,7 @@ type companyMember struct {
 	ended []error
 }
 
-func newCompanyMember(self presence.Instance) *companyMember {
+func newCompanyMember(self model.Instance) *companyMember {
 	m := &companyMember{redis: &scriptedRedis{}}
 	log := slog.New(slog.NewTextHandler(&m.log, nil))
 	m.at = NewPlace(m.redis, NoGossip{}, registry.Default(), time.Now, log)
@@ -38,7 +39,7 @@ func newCompanyMember(self presence.Instance) *companyMember {
 	return m
 }
 
-func (m *companyMember) stand(self presence.Instance, phase registry.Phase) {
+func (m *companyMember) stand(self model.Instance, phase registry.Phase) {
 	m.at.Stand(&registry.Standing{Life: registry.Life{Instance: self}, Phase: phase, Until: time.Now().Add(time.Hour)})
 }
 
@@ -50,13 +51,13 @@ func (m *companyMember) lists(t require.TestingT, rows ...registry.Row) {
 }
 
 // beaten is a row after so many beats.
-func beaten(i presence.Instance, seq uint64) registry.Row {
+func beaten(i model.Instance, seq uint64) registry.Row {
 	return registry.Row{Instance: i, Beat: 1_000_000, State: registry.Live, Seq: seq, Latest: i.Epoch}
 }
 
 func TestCompany_TheYoungerEndsAndTheOlderSaysSo(t *testing.T) {
 	m := newCompanyMember(n1) // epoch 17
-	elder, junior := presence.Instance{Name: "n0", Epoch: 16}, presence.Instance{Name: "n3", Epoch: 18}
+	elder, junior := model.Instance{Name: "n0", Epoch: 16}, model.Instance{Name: "n3", Epoch: 18}
 	m.lists(t, beaten(n1, 7), beaten(junior, 3))
 	require.NotContains(t, m.log.String(), "ERROR", "seen once, it may be dead")
 	require.Zero(t, testutil.ToFloat64(m.gauge()))
@@ -82,11 +83,11 @@ func TestCompany_TheYoungerEndsAndTheOlderSaysSo(t *testing.T) {
 
 func TestCompany_WhoIsNone(t *testing.T) {
 	stale := presence.Millis(registry.Default().Stale.Milliseconds())
-	elder := presence.Instance{Name: "n0", Epoch: 1}
+	elder := model.Instance{Name: "n0", Epoch: 1}
 	for name, change := range map[string]func(*registry.Row){
 		"was killed, and its row is fresh": func(r *registry.Row) { r.Seq = 5 },
 		"lost beats with redis' data":      func(r *registry.Row) { r.Seq = 10 - r.Seq },
-		"has our name":                     func(r *registry.Row) { r.Instance = presence.Instance{Name: n1.Name, Epoch: 16} },
+		"has our name":                     func(r *registry.Row) { r.Instance = model.Instance{Name: n1.Name, Epoch: 16} },
 		"drains":                           func(r *registry.Row) { r.State = registry.Draining },
 		"has left":                         func(r *registry.Row) { r.State = registry.Gone },
 		"is reaped":                        func(r *registry.Row) { r.State = registry.Reaping },
@@ -112,7 +113,7 @@ func TestCompany_WhoIsNone(t *testing.T) {
 // TestCompany_WhoHasNoAgeYetDecidesLater: an instance that Redis does not hear, or
 // that ends, leaves it to the other.
 func TestCompany_WhoHasNoAgeYetDecidesLater(t *testing.T) {
-	elder := beaten(presence.Instance{Name: "n0", Epoch: 1}, 0)
+	elder := beaten(model.Instance{Name: "n0", Epoch: 1}, 0)
 	for _, phase := range []registry.Phase{registry.Joining, registry.Paused, registry.Fenced, registry.Retired} {
 		m := newCompanyMember(n1)
 		m.stand(n1, phase)
@@ -144,7 +145,7 @@ func TestCompany_OneIsLeft(t *testing.T) {
 		rows := make([]registry.Row, len(epochs))
 		members := make([]*companyMember, Living)
 		for i, epoch := range epochs {
-			rows[i] = beaten(presence.Instance{Name: fmt.Sprintf("n%d", i), Epoch: epoch}, rapid.Uint64Range(0, 9).Draw(t, "seq"))
+			rows[i] = beaten(model.Instance{Name: fmt.Sprintf("n%d", i), Epoch: epoch}, rapid.Uint64Range(0, 9).Draw(t, "seq"))
 			if i < Living {
 				members[i] = newCompanyMember(rows[i].Instance)
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
@@ -60,12 +61,12 @@ type Place struct {
 	Listed  func([]registry.Row)                 // told who lives, at each listing; nil = nobody wants to know
 	silent  bool                                 // Redis did not answer while the node started
 	// Answers probes an instance at its link address; nil = this node has no links.
-	Answers func(ctx context.Context, i presence.Instance, link string) bool
+	Answers func(ctx context.Context, i model.Instance, link string) bool
 
 	LastListing atomic.Pointer[registry.Listing] // nil before the first
 	unheard     atomic.Pointer[error]            // the error of the last beat or registration, or nil
 	Standing    atomic.Pointer[registry.Standing]
-	lives       atomic.Pointer[map[presence.Instance]bool] // at most registry.MaxInstances
+	lives       atomic.Pointer[map[model.Instance]bool] // at most registry.MaxInstances
 }
 
 // NewPlace returns the place of a node that has not registered yet.
@@ -138,7 +139,7 @@ func (r *Place) addresses(ctx context.Context, said registry.Addresses) registry
 
 // note keeps the instances that lived at the reaper's last look.
 func (r *Place) note(list registry.Listing) {
-	lives := make(map[presence.Instance]bool, len(list.Rows))
+	lives := make(map[model.Instance]bool, len(list.Rows))
 	var rows []registry.Row
 	for i := range list.Rows {
 		if row := &list.Rows[i]; r.Fresh(row, list.Now) {
@@ -176,7 +177,7 @@ func (r *Place) Fresh(row *registry.Row, now presence.Millis) bool {
 }
 
 // Alive reports whether i is another instance, and lived at the last look.
-func (r *Place) Alive(i presence.Instance) bool {
+func (r *Place) Alive(i model.Instance) bool {
 	lives := r.lives.Load()
 	return lives != nil && (*lives)[i] && i != r.Standing.Load().Instance
 }

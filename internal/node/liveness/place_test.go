@@ -17,13 +17,14 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
 
 var (
-	n1 = presence.Instance{Name: "n1", Epoch: 17}
-	n2 = presence.Instance{Name: "n2", Epoch: 3}
+	n1 = model.Instance{Name: "n1", Epoch: 17}
+	n2 = model.Instance{Name: "n2", Epoch: 3}
 )
 
 // scriptedRedis answers every command alike.
@@ -171,7 +172,7 @@ func TestRegistry_AloneAsksAllAtOnce(t *testing.T) {
 	var rows []registry.Row
 	for n := range uint64(3 * Probers) {
 		rows = append(rows, registry.Row{
-			Instance: presence.Instance{Name: "old", Epoch: n + 1}, Beat: 1_000_000, State: registry.Live,
+			Instance: model.Instance{Name: "old", Epoch: n + 1}, Beat: 1_000_000, State: registry.Live,
 			Addresses: registry.Addresses{Public: "http://" + hole.Addr().String()},
 		})
 	}

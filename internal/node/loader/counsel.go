@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,11 +21,11 @@ type Counsel struct {
 }
 
 // Consult does what a room wishes.
-func (c Counsel) Consult(ctx context.Context, key presence.RoomKey, w *actors.RoomWish) *actors.Consulted {
+func (c Counsel) Consult(ctx context.Context, key model.RoomKey, w *actors.RoomWish) *actors.Consulted {
 	answer, now := &actors.Consulted{Wish: w}, presence.Millis(c.Now().UnixMilli())
 	switch w.What {
 	case actors.ServeRoom:
-		var room presence.Room
+		var room model.Room
 		room, answer.Tenure, answer.Err = c.Store.ServeRoom(ctx, key, now)
 		answer.Room = &room
 		if answer.Err == nil && (room.Keep || answer.Tenure > 1) { // a drain leaves messages without Keep too
@@ -64,16 +65,16 @@ func (c Counsel) readMembers(ctx context.Context, now presence.Millis, a *actors
 		return
 	}
 	// The list may be incomplete, and the room takes a named member who is missing to have left.
-	var named []presence.RoomMember
+	var named []model.RoomMember
 	named, a.Err = c.Store.SomeRoomMembers(ctx, a.Room.Key, a.Wish.Members, nil, now)
-	a.Members = append(slices.DeleteFunc(a.Members, func(m presence.RoomMember) bool {
-		return slices.ContainsFunc(named, func(n presence.RoomMember) bool { return n.User == m.User })
+	a.Members = append(slices.DeleteFunc(a.Members, func(m model.RoomMember) bool {
+		return slices.ContainsFunc(named, func(n model.RoomMember) bool { return n.User == m.User })
 	}), named...)
 }
 
 // readSome reads single members. Before a viewer enters, the room must also have heard of all
 // withdrawals so far, since it shows the other members as it has read them earlier.
-func (c Counsel) readSome(ctx context.Context, key presence.RoomKey, now presence.Millis, w *actors.RoomWish) ([]presence.RoomMember, error) {
+func (c Counsel) readSome(ctx context.Context, key model.RoomKey, now presence.Millis, w *actors.RoomWish) ([]model.RoomMember, error) {
 	if len(w.Viewers) > 0 {
 		if err := c.Sync(ctx); err != nil {
 			return nil, err
@@ -85,7 +86,7 @@ func (c Counsel) readSome(ctx context.Context, key presence.RoomKey, now presenc
 
 // admit checks a peer against the store, since a kick can overtake a Join, and reads the
 // peer's curbs.
-func (c Counsel) admit(ctx context.Context, key presence.RoomKey, now presence.Millis, a *actors.Consulted) {
+func (c Counsel) admit(ctx context.Context, key model.RoomKey, now presence.Millis, a *actors.Consulted) {
 	// Curbs omit people who have left. The roster is read later, so it omits them too.
 	if a.Curbs, a.Err = c.Store.Curbs(ctx, key, a.Wish.User); a.Err != nil {
 		return
@@ -101,7 +102,7 @@ func (c Counsel) admit(ctx context.Context, key presence.RoomKey, now presence.M
 }
 
 // ResumeStays returns the rooms that a user is still in.
-func (c Counsel) ResumeStays(ctx context.Context, r actors.ResumeStays) ([]presence.Stay, error) {
+func (c Counsel) ResumeStays(ctx context.Context, r actors.ResumeStays) ([]model.Stay, error) {
 	now := presence.Millis(c.Now().UnixMilli())
 	if r.Room != 0 {
 		return c.Store.Reseat(ctx, r.User, r.Room, now)

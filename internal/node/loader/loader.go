@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/leads"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
@@ -33,7 +34,7 @@ func (l Local) LoadFriends(ctx context.Context, id presence.UserID) *actors.Frie
 	return l.loadFriends(ctx, id, l.Store.LoginWithoutNames)
 }
 
-type loginRead func(context.Context, presence.UserID) (store.Login, *presence.Watchlist, error)
+type loginRead func(context.Context, presence.UserID) (store.Login, *model.Watchlist, error)
 
 func (l Loader) loadFriends(ctx context.Context, id presence.UserID, read loginRead) *actors.FriendsLoaded {
 	if id.Guest() {
@@ -74,7 +75,7 @@ func (l Loader) LoadFriend(ctx context.Context, id, friend presence.UserID) *act
 	case errors.Is(err, store.ErrNotFound):
 		return &actors.FriendLoaded{Friendship: f} // of which Friend and Rev are set
 	case err != nil:
-		return &actors.FriendLoaded{Friendship: presence.Friendship{Friend: friend}, Err: err}
+		return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend}, Err: err}
 	}
 	return &actors.FriendLoaded{Friendship: f, Friends: true}
 }

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/liveness"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/work/spread"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // ContactLease is held by one node of a cluster, under its link address. Through it, a node
@@ -32,7 +32,7 @@ const contactTimeout = 2 * time.Second
 // conflict is the reason why this node cannot form a cluster with another.
 type conflict struct {
 	error
-	with presence.Instance
+	with model.Instance
 }
 
 // Admit fails if the running nodes are configured differently from this one. It runs before
@@ -92,7 +92,7 @@ func (o *Others) recheck(ctx context.Context, fail func(error)) {
 	o.ports.Log.Error("a node with a conflicting configuration is running; its users and ours do not see each other", "err", c)
 }
 
-func (o *Others) youngerThan(other presence.Instance) bool {
+func (o *Others) youngerThan(other model.Instance) bool {
 	self := o.View().Self.Instance
 	return other.Epoch != 0 && (self.Epoch == 0 || liveness.Older(other, self))
 }
@@ -111,7 +111,7 @@ func (o *Others) checkPeers(ctx context.Context, contact func(context.Context) s
 	// After Redis lost its data, the contact needs up to two heartbeats to register again.
 	giveUp := time.Now().Add(3*o.config.Liveness.Heartbeat + time.Second)
 	for !ListsLink(rows, link) {
-		other, err := o.checkLink(ctx, link, presence.Instance{})
+		other, err := o.checkLink(ctx, link, model.Instance{})
 		if err != nil || !other.Serving {
 			return err
 		}
@@ -170,7 +170,7 @@ func NotClustered(row *registry.Row) error {
 
 // checkLink compares this node with the one at a link address, and returns its identity.
 // A node that does not answer is no conflict: it may have just crashed.
-func (o *Others) checkLink(ctx context.Context, link string, listed presence.Instance) (Identity, error) {
+func (o *Others) checkLink(ctx context.Context, link string, listed model.Instance) (Identity, error) {
 	if o.Links != nil && link == o.Links.Address() && (listed.Name == "" || listed.Name == o.self.Name) {
 		return Identity{}, nil
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -54,7 +55,7 @@ func (o *Others) bury() {
 // buryLocked tells all users which nodes are dead for longer than the grace, if that is
 // news, and comes back when the next one is.
 func (o *Others) buryLocked() {
-	var dead, extended presence.Nodes
+	var dead, extended mesh.Nodes
 	var waits []time.Duration
 	for node, at := range o.died {
 		switch left := o.grace - time.Since(at); {
@@ -76,9 +77,9 @@ func (o *Others) buryLocked() {
 	if waits != nil && o.funeral == nil && !o.ended {
 		o.funeral = time.AfterFunc(slices.Min(waits), o.bury)
 	}
-	news := *o.buried.Swap(&dead) != dead && dead != (presence.Nodes{}) // first, so that nobody is found there any more
+	news := *o.buried.Swap(&dead) != dead && dead != (mesh.Nodes{}) // first, so that nobody is found there any more
 	m := &actors.NodesDied{Nodes: dead}
-	if extended != (presence.Nodes{}) && len(o.restricted) > 0 {
+	if extended != (mesh.Nodes{}) && len(o.restricted) > 0 {
 		also := &usersAt{extended, map[presence.UserID]bool{}}
 		for _, r := range o.restricted {
 			also.users[r.user] = true
@@ -92,12 +93,12 @@ func (o *Others) buryLocked() {
 
 // usersAt selects those of some users whose home is one of some nodes.
 type usersAt struct {
-	nodes presence.Nodes
+	nodes mesh.Nodes
 	users map[presence.UserID]bool
 }
 
 // Has implements actors.NodesDied.Also.
-func (u *usersAt) Has(user presence.UserID, node presence.Node) bool {
+func (u *usersAt) Has(user presence.UserID, node mesh.Node) bool {
 	return u.nodes.Has(node) && u.users[user]
 }
 
@@ -124,7 +125,7 @@ func (o *Others) Holding() bool {
 }
 
 // noteDropped remembers a node whose users are being dropped, unless it has left or lives on under another number.
-func (o *Others) noteDropped(node presence.Node) {
+func (o *Others) noteDropped(node mesh.Node) {
 	v := o.Members.View()
 	m := v.Find(node)
 	if m == nil || m.State != registry.Dead || v.Process(m.Instance).Here() || slices.Contains(o.dropped, m.Instance) {

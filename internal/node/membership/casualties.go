@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Gossip probes one member at a time, and more slowly after each failure, so it needs half a minute to
@@ -62,12 +62,12 @@ func (o *Others) findCasualties(ctx context.Context) {
 
 // heartbeatAges reads the age of each instance's last heartbeat. It returns nothing if Redis fails or has
 // just returned, since missing heartbeats then say nothing about the nodes.
-func (o *Others) heartbeatAges(ctx context.Context) map[presence.Instance]time.Duration {
+func (o *Others) heartbeatAges(ctx context.Context) map[model.Instance]time.Duration {
 	list, err := o.place.List(ctx)
 	if err != nil {
 		return nil
 	}
-	ages := map[presence.Instance]time.Duration{}
+	ages := map[model.Instance]time.Duration{}
 	for i := range list.Rows {
 		ages[list.Rows[i].Instance] = heartbeatAge(&list, &list.Rows[i])
 	}
@@ -81,7 +81,7 @@ func (o *Others) overdue(age time.Duration) bool {
 	return age > o.config.Liveness.Heartbeat+o.cfg.Probe
 }
 
-func (o *Others) addCasualties(examined casualties, ages map[presence.Instance]time.Duration) {
+func (o *Others) addCasualties(examined casualties, ages map[model.Instance]time.Duration) {
 	for _, m := range o.View().Others {
 		if m.Here() && o.overdue(ages[m.Instance]) && examined[m.Life] == nil {
 			examined[m.Life] = &casualty{link: m.Link}
@@ -105,7 +105,7 @@ func (o *Others) callCasualties(ctx context.Context, examined casualties) {
 	<-round.Done()
 }
 
-func (o *Others) judgeCasualties(examined casualties, ages map[presence.Instance]time.Duration) {
+func (o *Others) judgeCasualties(examined casualties, ages map[model.Instance]time.Duration) {
 	// At this age, a node has been silent for as long as gossip demands, even if it stopped just before a heartbeat.
 	deadAt := o.config.Liveness.Heartbeat + o.Members.DeathAfter()
 	for life, c := range examined {

@@ -7,7 +7,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // cellPlacement decides which node runs each cell actor. Cells are not handed over: users
@@ -19,7 +19,7 @@ type cellPlacement struct {
 }
 
 // Owner implements host.Placer.
-func (p *cellPlacement) Owner(cell uint64) presence.Node {
+func (p *cellPlacement) Owner(cell uint64) mesh.Node {
 	if ring := p.ring.Load(); ring != nil {
 		return ring.Owner(cell)
 	}
@@ -50,14 +50,14 @@ func (p *cellPlacement) follow(v *cluster.View, h *host.Host) {
 		switch {
 		case ring.Owner(cell.ID) != oldRing.Owner(cell.ID):
 			h.Send(cell, all)
-		case gone.With != presence.Nodes{}:
+		case gone.With != mesh.Nodes{}:
 			h.Send(cell, gone)
 		}
 	}
 }
 
 // warnCells tells the cells of h that messages from a node were lost. h may be nil.
-func warnCells(h *host.Host, from presence.Node) {
+func warnCells(h *host.Host, from mesh.Node) {
 	if h == nil {
 		return
 	}

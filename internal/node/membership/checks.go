@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // checks remembers how the registered instances responded to the checks of admission, so that a
@@ -17,14 +17,14 @@ type checks struct {
 	mu sync.Mutex
 	// failures counts the consecutive calls that an instance did not answer; 0 = it passed.
 	// It has only instances of the last listing.
-	failures map[presence.Instance]int
+	failures map[model.Instance]int
 }
 
 // keep forgets the instances that are no longer listed.
 func (c *checks) keep(rows []registry.Row) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.failures, func(i presence.Instance, _ int) bool {
+	maps.DeleteFunc(c.failures, func(i model.Instance, _ int) bool {
 		return !slices.ContainsFunc(rows, func(row registry.Row) bool { return row.Instance == i })
 	})
 }
@@ -33,14 +33,14 @@ func (c *checks) keep(rows []registry.Row) {
 func (c *checks) expire() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.failures, func(_ presence.Instance, failures int) bool { return failures == 0 })
+	maps.DeleteFunc(c.failures, func(_ model.Instance, failures int) bool { return failures == 0 })
 }
 
-func (c *checks) note(i presence.Instance, answered bool) {
+func (c *checks) note(i model.Instance, answered bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.failures == nil {
-		c.failures = map[presence.Instance]int{}
+		c.failures = map[model.Instance]int{}
 	}
 	if answered {
 		c.failures[i] = 0
@@ -49,14 +49,14 @@ func (c *checks) note(i presence.Instance, answered bool) {
 	}
 }
 
-func (c *checks) passed(i presence.Instance) bool {
+func (c *checks) passed(i model.Instance) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	failures, checked := c.failures[i]
 	return checked && failures == 0
 }
 
-func (c *checks) failed(i presence.Instance) int {
+func (c *checks) failed(i model.Instance) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.failures[i]

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/liveness"
 	"github.com/kith-nearby/kith/internal/node/routing"
 	"github.com/kith-nearby/kith/internal/registry"
@@ -142,7 +143,7 @@ func (o *Others) meetsServing(ctx context.Context, running []registry.Row) bool 
 }
 
 // firstAwaited names a running node that is older than this one or may be serving, or returns "".
-func (o *Others) firstAwaited(ctx context.Context, self presence.Instance, running []registry.Row) string {
+func (o *Others) firstAwaited(ctx context.Context, self model.Instance, running []registry.Row) string {
 	if i := slices.IndexFunc(running, func(row registry.Row) bool { return liveness.Older(row.Instance, self) }); i >= 0 {
 		return running[i].Name
 	}
@@ -203,7 +204,7 @@ type Sessions struct {
 }
 
 // NextSession fails while the node is starting.
-func (s Sessions) NextSession(ctx context.Context, user presence.UserID, least presence.Session) (presence.Session, error) {
+func (s Sessions) NextSession(ctx context.Context, user presence.UserID, least model.Session) (model.Session, error) {
 	if s.Others.Starting() {
 		return 0, errStarting
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // gossipOnly is a node that has nothing but its gossip, which alone tells a goodbye from a death.
@@ -54,7 +54,7 @@ func replaceNodes(t *testing.T, width, exits int, blocked nodetest.Traffic) (dea
 				return nil, err
 			}
 			epoch++
-			life := registry.Life{Instance: presence.Instance{Name: cfg.Node.Name, Epoch: epoch}, Boot: registry.Boot(fmt.Sprint(epoch))}
+			life := registry.Life{Instance: model.Instance{Name: cfg.Node.Name, Epoch: epoch}, Boot: registry.Boot(fmt.Sprint(epoch))}
 			members.Stand(life, registry.Addresses{Link: m.Link}, false)
 			var rows []registry.Row
 			for _, i := range c.Running() {

@@ -15,10 +15,10 @@ import (
 
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/migration"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Identity is what a node tells any caller that knows the cluster secret, member or not.
@@ -84,8 +84,8 @@ func (i *Identity) OtherPushKey(other *Identity) bool {
 	return other.PushKey != i.PushKey
 }
 
-func (i *Identity) instance() presence.Instance {
-	return presence.Instance{Name: i.Name, Epoch: i.Epoch}
+func (i *Identity) instance() model.Instance {
+	return model.Instance{Name: i.Name, Epoch: i.Epoch}
 }
 
 // Mismatch returns why a node with this identity cannot join other, or nil.
@@ -167,7 +167,7 @@ func (o *Others) callBack(ctx context.Context, caller registry.Life) bool {
 }
 
 // answers reports whether the instance answers at a link address.
-func (o *Others) answers(ctx context.Context, i presence.Instance, link string) bool {
+func (o *Others) answers(ctx context.Context, i model.Instance, link string) bool {
 	other, err := Identify(ctx, &o.cfg, link, o.ports.Now)
 	return err == nil && other.instance() == i
 }

@@ -24,6 +24,8 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/courier"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/liveness"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/node/routing"
@@ -32,7 +34,6 @@ import (
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Override replaces the cluster.* keys; see node.Cluster.
@@ -77,7 +78,7 @@ type Others struct {
 	Changes atomic.Pointer[routing.Changes] // nil until the node follows the change log
 
 	standing atomic.Pointer[registry.Standing] // nil until the node has registered
-	buried   atomic.Pointer[presence.Nodes]    // dead for longer than grace
+	buried   atomic.Pointer[mesh.Nodes]        // dead for longer than grace
 
 	unreachable unreachable
 	entry       entry
@@ -91,11 +92,11 @@ type Others struct {
 
 	mu      sync.Mutex
 	ended   bool
-	funeral *time.Timer                 // of who died first; nil = nobody waits for it
-	died    map[presence.Node]time.Time // when gossip gave them up; at most cluster.MaxOthers
-	broke   map[presence.Node]time.Time // when messages to or from them were lost last
-	dropped []presence.Instance         // buried, but perhaps only cut off; at most cluster.MaxOthers
-	met     presence.Nodes              // have had a stream with this node, or were there before it
+	funeral *time.Timer             // of who died first; nil = nobody waits for it
+	died    map[mesh.Node]time.Time // when gossip gave them up; at most cluster.MaxOthers
+	broke   map[mesh.Node]time.Time // when messages to or from them were lost last
+	dropped []model.Instance        // buried, but perhaps only cut off; at most cluster.MaxOthers
+	met     mesh.Nodes              // have had a stream with this node, or were there before it
 
 	restricted []restriction // oldest first; at most maxRestrictions
 	unknown    time.Time     // when restrictions were last missed
@@ -105,10 +106,10 @@ type Others struct {
 func Open(ctx context.Context, cfg *config.Config, explicit *Override, way courier.Config, p Ports) (*Others, error) {
 	o := &Others{
 		ports: p, config: cfg, grace: cfg.Presence.OfflineGrace, pace: cfg.Presence.FixInterval,
-		died: map[presence.Node]time.Time{}, broke: map[presence.Node]time.Time{},
+		died: map[mesh.Node]time.Time{}, broke: map[mesh.Node]time.Time{},
 		entry: entry{done: make(chan struct{})}, deaths: make(chan struct{}, 1),
 	}
-	o.buried.Store(new(presence.Nodes))
+	o.buried.Store(new(mesh.Nodes))
 	database, err := p.Store.Secret(ctx, "database", []byte(rand.Text()))
 	if err != nil {
 		return nil, fmt.Errorf("store.url: %w", err)
@@ -187,10 +188,10 @@ func (o *Others) Kill() {
 }
 
 // Receive implements cluster.Receiver.
-func (o *Others) Receive(from presence.Node, batch []byte) { o.Courier.Receive(from, batch) }
+func (o *Others) Receive(from mesh.Node, batch []byte) { o.Courier.Receive(from, batch) }
 
 // ReceiveInline is Receive, but leaves an idle actor to the link; see cluster.Turn.
-func (o *Others) ReceiveInline(from presence.Node, batch []byte) cluster.Turn {
+func (o *Others) ReceiveInline(from mesh.Node, batch []byte) cluster.Turn {
 	h := o.ports.Users()
 	if h == nil {
 		o.Receive(from, batch)
@@ -210,7 +211,7 @@ func (o *Others) deliver(d actors.Delivery) {
 }
 
 // Resync implements cluster.Receiver. Requests and monitors between the two nodes fail.
-func (o *Others) Resync(with presence.Node) {
+func (o *Others) Resync(with mesh.Node) {
 	if h := o.ports.Users(); h != nil {
 		h.LinkLost(with)
 	}
@@ -219,10 +220,10 @@ func (o *Others) Resync(with presence.Node) {
 
 // FirstStream is called by the link in place of Resync. The requests and monitors that have waited
 // for the stream are about to arrive, so they must not fail.
-func (o *Others) FirstStream(with presence.Node) { o.greet(with) }
+func (o *Others) FirstStream(with mesh.Node) { o.greet(with) }
 
 // greet makes the friends on the two nodes greet each other.
-func (o *Others) greet(with presence.Node) {
+func (o *Others) greet(with mesh.Node) {
 	o.unreachable.remove(with)
 	o.Courier.Resync(with)
 	warnCells(o.ports.Users(), with)
@@ -241,7 +242,7 @@ func (o *Others) greet(with presence.Node) {
 
 // brokeLocked adds a node to those of the time that a round takes, and returns them all:
 // a new round ends the one before.
-func (o *Others) brokeLocked(with presence.Node) (broke presence.Nodes) {
+func (o *Others) brokeLocked(with mesh.Node) (broke mesh.Nodes) {
 	now := time.Now()
 	o.broke[with] = now
 	for node, at := range o.broke {
@@ -258,7 +259,7 @@ func (o *Others) brokeLocked(with presence.Node) (broke presence.Nodes) {
 func (o *Others) changed(v *cluster.View) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	resync, live := false, presence.Nodes{}
+	resync, live := false, mesh.Nodes{}
 	for i := range v.Others {
 		m := &v.Others[i]
 		if m.Here() {
@@ -274,7 +275,7 @@ func (o *Others) changed(v *cluster.View) {
 			}
 		}
 	}
-	o.dropped = slices.DeleteFunc(o.dropped, func(i presence.Instance) bool {
+	o.dropped = slices.DeleteFunc(o.dropped, func(i model.Instance) bool {
 		m := v.Process(i)
 		back := m != nil && m.Here()
 		resync = resync || back // users here have forgotten their friends there

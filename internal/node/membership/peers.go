@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/standin/network"
@@ -26,7 +28,7 @@ func (o *Others) MixedCells() bool {
 // Find returns the node of an instance that the location cache names. there: its users
 // may be online. sure: that is known; an instance later than all that gossip shows has
 // just begun.
-func (o *Others) Find(i presence.Instance) (node presence.Node, there, sure bool) {
+func (o *Others) Find(i model.Instance) (node mesh.Node, there, sure bool) {
 	v := o.Members.View()
 	if m := v.Process(i); m != nil {
 		return m.Node, m.Node != 0 && (m.Here() || !o.buried.Load().Has(m.Node)), true
@@ -43,7 +45,7 @@ func (o *Others) Find(i presence.Instance) (node presence.Node, there, sure bool
 }
 
 // DiedAt implements routing.Members.
-func (o *Others) DiedAt(i presence.Instance) (at time.Time, ok bool) {
+func (o *Others) DiedAt(i model.Instance) (at time.Time, ok bool) {
 	member := o.View().Process(i)
 	if member == nil {
 		return at, false
@@ -58,7 +60,7 @@ func (o *Others) DiedAt(i presence.Instance) (at time.Time, ok bool) {
 
 // Stopped tells a dead instance from one beyond a partition, which still serves its users.
 // Without this check the two sides would keep taking each other's users.
-func (o *Others) Stopped(ctx context.Context, i presence.Instance) bool {
+func (o *Others) Stopped(ctx context.Context, i model.Instance) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	list, err := o.place.List(ctx)
@@ -103,7 +105,7 @@ func (o *Others) SeesAllNodes(ctx context.Context) bool {
 const Poll = 250 * time.Millisecond
 
 // NodeOf returns the node of an instance, and whether it is another node that is running.
-func (o *Others) NodeOf(i presence.Instance) (presence.Node, bool) {
+func (o *Others) NodeOf(i model.Instance) (mesh.Node, bool) {
 	if m := o.View().Of(i); m != nil {
 		return m.Node, m.Node != 0 && m.Here()
 	}
@@ -111,7 +113,7 @@ func (o *Others) NodeOf(i presence.Instance) (presence.Node, bool) {
 }
 
 // RoomOwner returns the other running node to which a room is pinned, or 0 if there is none.
-func (o *Others) RoomOwner(ctx context.Context, id presence.RoomID) (presence.Node, error) {
+func (o *Others) RoomOwner(ctx context.Context, id presence.RoomID) (mesh.Node, error) {
 	reply, err := o.place.Do(ctx, registry.ReadRoom{Room: id, Stale: presence.Millis(o.place.Stale.Milliseconds())})
 	row, _ := reply.(registry.RoomRow)
 	if node, ok := o.NodeOf(row.Owner); ok && !row.Hidden {

@@ -7,7 +7,7 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // BinaryCall names a call whose request and reply travel as they are. In a Call, they would be
@@ -32,7 +32,7 @@ func (c BinaryCall) Handle(n *Net, answer func(context.Context, []byte) ([]byte,
 }
 
 // Ask calls another node. ctx must have a deadline.
-func (c BinaryCall) Ask(ctx context.Context, n *Net, node presence.Node, request []byte) ([]byte, error) {
+func (c BinaryCall) Ask(ctx context.Context, n *Net, node mesh.Node, request []byte) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+host(node)+prefix+string(c), bytes.NewReader(request))
 	if err != nil {
 		return nil, fmt.Errorf("call %s: %w", c, err)

@@ -22,7 +22,7 @@ import (
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // Timeout limits a call whose context has no deadline.
@@ -83,10 +83,10 @@ func (n *Net) Close() {
 }
 
 // host is the URL host under which the transport reaches a node, with the scheme http.
-func host(node presence.Node) string { return "node-" + strconv.Itoa(int(node)) }
+func host(node mesh.Node) string { return "node-" + strconv.Itoa(int(node)) }
 
 func (n *Net) dial(ctx context.Context, _, address string) (net.Conn, error) {
-	var node presence.Node
+	var node mesh.Node
 	if _, err := fmt.Sscanf(address, "node-%d:", &node); err != nil {
 		return nil, fmt.Errorf("%s is not a node: %w", address, err)
 	}
@@ -96,7 +96,7 @@ func (n *Net) dial(ctx context.Context, _, address string) (net.Conn, error) {
 // Route carries clients' sockets and calls to one node.
 type Route struct {
 	Net  *Net
-	Node presence.Node
+	Node mesh.Node
 }
 
 // Dial opens a connection to the node.
@@ -135,14 +135,14 @@ func (c Call[Q, A]) Handle(n *Net, answer func(context.Context, Q) (A, error)) {
 }
 
 // Ask calls another node.
-func (c Call[Q, A]) Ask(ctx context.Context, n *Net, node presence.Node, request Q) (A, error) {
+func (c Call[Q, A]) Ask(ctx context.Context, n *Net, node mesh.Node, request Q) (A, error) {
 	return c.Send(ctx, n.transport, host(node), request)
 }
 
 // AskAll calls all other members concurrently. It returns their replies, and the sorted
 // names of those that failed or did not answer in time.
-func (c Call[Q, A]) AskAll(ctx context.Context, n *Net, request Q) (replies map[presence.Node]A, silent []string) {
-	replies = map[presence.Node]A{}
+func (c Call[Q, A]) AskAll(ctx context.Context, n *Net, request Q) (replies map[mesh.Node]A, silent []string) {
+	replies = map[mesh.Node]A{}
 	var mu sync.Mutex
 	var calls sync.WaitGroup
 	for _, m := range n.members.View().Others {

@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/internal/changelog"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/alerts"
 	"github.com/kith-nearby/kith/internal/node/app"
 	"github.com/kith-nearby/kith/internal/node/changes"
@@ -76,7 +77,7 @@ type Parts struct {
 	Rooms     *account.Rooms
 	Alerts    *alerts.Service
 	Listings  *listings.Service
-	Strangers *presence.Strangers
+	Strangers *model.Strangers
 	Trackers  *trackers.Trackers
 	Holds     *holds.Table
 	Leave     func(user presence.UserID, http bool)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/spread"
@@ -25,7 +27,7 @@ const (
 )
 
 type adoptRequest struct {
-	From  presence.Instance
+	From  model.Instance
 	Users []presence.UserID
 }
 
@@ -51,8 +53,8 @@ func (r *Router) adopt(ctx context.Context, q adoptRequest) (struct{}, error) {
 }
 
 // rehome spreads users of the instance from over the serving nodes.
-func (r *Router) rehome(ctx context.Context, from presence.Instance, users []presence.UserID) error {
-	shares := map[presence.Node][]presence.UserID{}
+func (r *Router) rehome(ctx context.Context, from model.Instance, users []presence.UserID) error {
+	shares := map[mesh.Node][]presence.UserID{}
 	for _, user := range users {
 		node := r.Fallback(user)
 		shares[node] = append(shares[node], user)
@@ -68,7 +70,7 @@ func (r *Router) rehome(ctx context.Context, from presence.Instance, users []pre
 	return err
 }
 
-func (r *Router) rehomeAt(ctx context.Context, node presence.Node, from presence.Instance, users []presence.UserID) (err error) {
+func (r *Router) rehomeAt(ctx context.Context, node mesh.Node, from model.Instance, users []presence.UserID) (err error) {
 	for batch := range slices.Chunk(users, adoptBatch) {
 		within, cancel := context.WithTimeout(ctx, adoptTimeout)
 		if node == 0 {

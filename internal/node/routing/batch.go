@@ -10,9 +10,9 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/work/together"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // handOversCall ends sessions. It takes a list of handOverRequest, and returns one of handedOver.
@@ -47,7 +47,7 @@ func (r *Router) askHandOver(ctx context.Context, home *cluster.Member, q handOv
 	return f.transfer, errors.Join(err, f.err)
 }
 
-func (r *Router) fetchAll(ctx context.Context, node presence.Node, all []handOverRequest) []fetched {
+func (r *Router) fetchAll(ctx context.Context, node mesh.Node, all []handOverRequest) []fetched {
 	replies, err := r.postHandOvers(ctx, node, all)
 	if err != nil {
 		return slices.Repeat([]fetched{{err: err}}, len(all))
@@ -64,7 +64,7 @@ func (r *Router) fetchAll(ctx context.Context, node presence.Node, all []handOve
 	return results
 }
 
-func (r *Router) postHandOvers(ctx context.Context, node presence.Node, all []handOverRequest) (replies []handedOver, err error) {
+func (r *Router) postHandOvers(ctx context.Context, node mesh.Node, all []handOverRequest) (replies []handedOver, err error) {
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()
 	data, err := cbor.Marshal(all)

@@ -7,30 +7,31 @@ import (
 
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
-	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 )
 
 // take claims a user whose entry, held, names no home that still serves. read is false if the
 // lookup failed: an entry that turns up then must not be replaced unseen, as it has the position.
-func (r *Router) take(ctx context.Context, q ports.RouteQuery, held presence.Entry, read bool, leaving presence.Instance) (presence.Node, error) {
+func (r *Router) take(ctx context.Context, q ports.RouteQuery, held model.Entry, read bool, leaving model.Instance) (mesh.Node, error) {
 	ctx = context.WithoutCancel(ctx) // half a handover would lose the session
 	numbering, stop := context.WithTimeout(ctx, takeTimeout)
 	defer stop()
-	session, err := r.Store.NextSession(numbering, q.User, max(presence.Session(r.cfg.Now().UnixMicro()), held.Session+store.SessionStep))
+	session, err := r.Store.NextSession(numbering, q.User, max(model.Session(r.cfg.Now().UnixMicro()), held.Session+store.SessionStep))
 	if err != nil {
 		return 0, account.GatewayError(err)
 	}
 	// A slow database must not use up the time of the claim: without one, there can be two homes.
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()
-	want := presence.Entry{User: held.User}
+	want := model.Entry{User: held.User}
 	if r.resumable(&held) {
 		want = held // in case this node fails before it writes an entry of its own
 	}
 	want.Session = session
-	won, ours, err := r.Cache.Replace(ctx, held, want, func(i presence.Instance) bool {
+	won, ours, err := r.Cache.Replace(ctx, held, want, func(i model.Instance) bool {
 		m, known := r.Member(i)
 		return read && known && (m == nil || r.yields(m, leaving))
 	})

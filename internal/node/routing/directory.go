@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 )
@@ -27,9 +29,9 @@ const (
 
 // Entries is what a Directory needs of the location cache.
 type Entries interface {
-	Node() presence.Instance // this instance, as it is named now
-	Put(user presence.UserID, e *presence.Entry)
-	Drop(user presence.UserID, e *presence.Entry)
+	Node() model.Instance // this instance, as it is named now
+	Put(user presence.UserID, e *model.Entry)
+	Drop(user presence.UserID, e *model.Entry)
 	Locate(ctx context.Context, names []presence.PublicID) ([]redisbridge.Found, error)
 }
 
@@ -45,9 +47,9 @@ type Users interface {
 // cache (redisbridge.CacheEvents). Without a Router, the node is alone with its Redis.
 type Directory struct {
 	Entries Entries
-	Users   func() Users                 // nil until there are actors
-	Alive   func(presence.Instance) bool // by the registry
-	Raise   func(presence.Session)       // gives later session numbers from now on
+	Users   func() Users              // nil until there are actors
+	Alive   func(model.Instance) bool // by the registry
+	Raise   func(model.Session)       // gives later session numbers from now on
 	// RenewEvery is the period of actors.Renew. An entry is written at least once in three periods.
 	RenewEvery time.Duration
 	Now        func() time.Time
@@ -69,13 +71,13 @@ type Directory struct {
 }
 
 // Cache implements host.Cacher.
-func (d *Directory) Cache(user presence.UserID, e *presence.Entry) { d.Entries.Put(user, d.ours(e)) }
+func (d *Directory) Cache(user presence.UserID, e *model.Entry) { d.Entries.Put(user, d.ours(e)) }
 
 // Uncache implements host.Cacher.
-func (d *Directory) Uncache(user presence.UserID, e *presence.Entry) { d.Entries.Drop(user, d.ours(e)) }
+func (d *Directory) Uncache(user presence.UserID, e *model.Entry) { d.Entries.Drop(user, d.ours(e)) }
 
 // ours returns e with this instance as the user's home.
-func (d *Directory) ours(e *presence.Entry) *presence.Entry {
+func (d *Directory) ours(e *model.Entry) *model.Entry {
 	mine := *e
 	mine.Node = d.Entries.Node()
 	return &mine
@@ -92,7 +94,7 @@ func (d *Directory) Locate(ctx context.Context, _ presence.UserID, ids []presenc
 	}
 	found, err := d.Entries.Locate(ctx, names)
 	for _, f := range found {
-		node, there, sure := presence.Node(0), d.Alive(f.Node), true
+		node, there, sure := mesh.Node(0), d.Alive(f.Node), true
 		if r != nil {
 			registered := there
 			node, there, sure = r.Members.Find(f.Node)
@@ -226,7 +228,7 @@ func (d *Directory) forgetLost() {
 // Superseded ends the user's session here, since the cache knows a later one. If the
 // instance of the later session is dead, only its clock was ahead. Then sessions here
 // get numbers above that one, or the next session would end too.
-func (d *Directory) Superseded(user presence.UserID, by presence.Instance, session presence.Session) {
+func (d *Directory) Superseded(user presence.UserID, by model.Instance, session model.Session) {
 	if r := d.router.Load(); r == nil {
 		if !d.Alive(by) {
 			d.Raise(session)

@@ -13,11 +13,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 )
 
-var n1, n2 = presence.Instance{Name: "n1", Epoch: 1}, presence.Instance{Name: "n2", Epoch: 3}
+var n1, n2 = model.Instance{Name: "n1", Epoch: 1}, model.Instance{Name: "n2", Epoch: 3}
 
 // fakeDirectory is a location cache that answers as told.
 type fakeDirectory struct {
@@ -31,13 +32,13 @@ func (d fakeDirectory) Locate(context.Context, []presence.PublicID) ([]redisbrid
 }
 
 func TestDirectory_WhoIsFoundElsewhere(t *testing.T) {
-	found := func(i int, node presence.Instance) redisbridge.Found {
-		return redisbridge.Found{Index: i, Entry: presence.Entry{Node: node}}
+	found := func(i int, node model.Instance) redisbridge.Found {
+		return redisbridge.Found{Index: i, Entry: model.Entry{Node: node}}
 	}
-	h := &Directory{Alive: func(i presence.Instance) bool { return i == n2 }}
+	h := &Directory{Alive: func(i model.Instance) bool { return i == n2 }}
 	ids := []presence.UserID{11, 12, 13, 14}
 	for _, fault := range []error{nil, errors.New("one shard is away")} {
-		h.Entries = fakeDirectory{found: []redisbridge.Found{found(0, n1), found(2, n2), found(3, presence.Instance{Name: "n2", Epoch: 2})}, err: fault}
+		h.Entries = fakeDirectory{found: []redisbridge.Found{found(0, n1), found(2, n2), found(3, model.Instance{Name: "n2", Epoch: 2})}, err: fault}
 		located := h.Locate(t.Context(), 1, ids, nil)
 		require.Equal(t, ids, located.Asked)
 		require.Equal(t, []presence.UserID{13}, located.Online)
@@ -49,26 +50,26 @@ func TestDirectory_WhoIsFoundElsewhere(t *testing.T) {
 // noteDirectory notes what is written.
 type noteDirectory struct {
 	Entries
-	node         presence.Instance
-	put, dropped []presence.Entry
+	node         model.Instance
+	put, dropped []model.Entry
 }
 
-func (d *noteDirectory) Node() presence.Instance                   { return d.node }
-func (d *noteDirectory) Put(_ presence.UserID, e *presence.Entry)  { d.put = append(d.put, *e) }
-func (d *noteDirectory) Drop(_ presence.UserID, e *presence.Entry) { d.dropped = append(d.dropped, *e) }
+func (d *noteDirectory) Node() model.Instance                   { return d.node }
+func (d *noteDirectory) Put(_ presence.UserID, e *model.Entry)  { d.put = append(d.put, *e) }
+func (d *noteDirectory) Drop(_ presence.UserID, e *model.Entry) { d.dropped = append(d.dropped, *e) }
 
 func TestDirectory_EntriesNameTheInstanceOfThatMoment(t *testing.T) {
 	cache := &noteDirectory{node: n1}
 	h := &Directory{Entries: cache}
-	first := &presence.Entry{User: "ann", Session: 1}
+	first := &model.Entry{User: "ann", Session: 1}
 	h.Cache(7, first)
 	cache.node.Epoch++
-	h.Cache(7, &presence.Entry{User: "ann", Session: 2})
-	h.Uncache(7, &presence.Entry{User: "ann", Session: 2})
-	again := presence.Instance{Name: n1.Name, Epoch: n1.Epoch + 1}
-	require.Equal(t, []presence.Entry{{User: "ann", Node: n1, Session: 1}, {User: "ann", Node: again, Session: 2}}, cache.put)
-	require.Equal(t, []presence.Entry{{User: "ann", Node: again, Session: 2}}, cache.dropped)
-	require.Equal(t, presence.Entry{User: "ann", Session: 1}, *first, "an entry is immutable")
+	h.Cache(7, &model.Entry{User: "ann", Session: 2})
+	h.Uncache(7, &model.Entry{User: "ann", Session: 2})
+	again := model.Instance{Name: n1.Name, Epoch: n1.Epoch + 1}
+	require.Equal(t, []model.Entry{{User: "ann", Node: n1, Session: 1}, {User: "ann", Node: again, Session: 2}}, cache.put)
+	require.Equal(t, []model.Entry{{User: "ann", Node: again, Session: 2}}, cache.dropped)
+	require.Equal(t, model.Entry{User: "ann", Session: 1}, *first, "an entry is immutable")
 }
 
 // inbox records what a Directory sends.
@@ -96,19 +97,19 @@ func (in *inbox) take() []actors.Message {
 func newDirectory() (*Directory, *inbox) {
 	in := new(inbox)
 	return &Directory{
-		Users: func() Users { return in }, Alive: func(i presence.Instance) bool { return i == n2 },
+		Users: func() Users { return in }, Alive: func(i model.Instance) bool { return i == n2 },
 		RenewEvery: 30 * time.Second, Now: time.Now, Log: slog.New(slog.DiscardHandler),
 	}, in
 }
 
 func TestDirectory_ALaterSessionEndsTheLocalOne(t *testing.T) {
 	d, in := newDirectory()
-	var raised []presence.Session
-	d.Raise = func(s presence.Session) { raised = append(raised, s) }
+	var raised []model.Session
+	d.Raise = func(s model.Session) { raised = append(raised, s) }
 	d.Superseded(7, n2, 99)
 	require.Empty(t, raised, "the user is there now")
 	d.Superseded(7, n1, 100)
-	require.Equal(t, []presence.Session{100}, raised, "nobody is there: the next session here must be later")
+	require.Equal(t, []model.Session{100}, raised, "nobody is there: the next session here must be later")
 	require.Equal(t, []actors.Message{&actors.Superseded{Session: 99}, &actors.Superseded{Session: 100}}, in.take())
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -27,7 +28,7 @@ func (r *Router) evacuate(ctx context.Context, due time.Time) (err error) {
 	if r.cfg.MovesPerS > 0 {
 		pace = &pacer{perSecond: func() float64 { return max(float64(r.cfg.MovesPerS), rateToFinish(r.Host.Users(), due)) }}
 	}
-	var failures map[presence.Node]error
+	var failures map[mesh.Node]error
 	for futile := 0; futile < maxFutileRounds && r.Fallback(0) != 0; {
 		users, failed := r.Host.Sample(ctx, 1<<28) // all
 		if users = slices.DeleteFunc(users, presence.UserID.Guest); len(users) == 0 {
@@ -49,9 +50,9 @@ func (r *Router) evacuate(ctx context.Context, due time.Time) (err error) {
 
 // candidates returns the ready nodes that answer promptly and have not just failed. If there is
 // none, it returns all receivers, without their loads.
-func (r *Router) candidates(ctx context.Context, failures map[presence.Node]error) map[presence.Node]load {
+func (r *Router) candidates(ctx context.Context, failures map[mesh.Node]error) map[mesh.Node]load {
 	loads := r.promptLoads(ctx)
-	maps.DeleteFunc(loads, func(node presence.Node, l load) bool { return !l.Ready || l.Draining || failures[node] != nil })
+	maps.DeleteFunc(loads, func(node mesh.Node, l load) bool { return !l.Ready || l.Draining || failures[node] != nil })
 	if len(loads) == 0 {
 		for _, node := range r.receivers() {
 			loads[node] = load{}
@@ -61,8 +62,8 @@ func (r *Router) candidates(ctx context.Context, failures map[presence.Node]erro
 }
 
 // phoneCounts returns each node's phones.
-func phoneCounts(loads map[presence.Node]load) map[presence.Node]int {
-	counts := make(map[presence.Node]int, len(loads))
+func phoneCounts(loads map[mesh.Node]load) map[mesh.Node]int {
+	counts := make(map[mesh.Node]int, len(loads))
 	for node, l := range loads {
 		counts[node] = l.phones()
 	}
@@ -70,8 +71,8 @@ func phoneCounts(loads map[presence.Node]load) map[presence.Node]int {
 }
 
 // fillEmptiest divides n users among the nodes so that the lowest count becomes as high as possible.
-func fillEmptiest(n int, counts map[presence.Node]int) map[presence.Node]int {
-	nodes := slices.SortedFunc(maps.Keys(counts), func(a, b presence.Node) int { return counts[a] - counts[b] })
+func fillEmptiest(n int, counts map[mesh.Node]int) map[mesh.Node]int {
+	nodes := slices.SortedFunc(maps.Keys(counts), func(a, b mesh.Node) int { return counts[a] - counts[b] })
 	filled, total := 0, n
 	for _, node := range nodes {
 		if aboveLevel := filled > 0 && counts[node]*filled >= total; aboveLevel {
@@ -79,7 +80,7 @@ func fillEmptiest(n int, counts map[presence.Node]int) map[presence.Node]int {
 		}
 		filled, total = filled+1, total+counts[node]
 	}
-	shares := map[presence.Node]int{}
+	shares := map[mesh.Node]int{}
 	for i, node := range nodes[:filled] {
 		level := floorDiv(total, filled-i)
 		shares[node], total = level-counts[node], total-level
@@ -91,8 +92,8 @@ func floorDiv(a, b int) int { return int(math.Floor(float64(a) / float64(b))) }
 
 // giveAway has each node adopt its share of this node's users, one batch after the other, and
 // returns the errors of those that gave up. pace may be nil.
-func (r *Router) giveAway(ctx context.Context, users []presence.UserID, shares map[presence.Node]int, pace *pacer) map[presence.Node]error {
-	failures := map[presence.Node]error{}
+func (r *Router) giveAway(ctx context.Context, users []presence.UserID, shares map[mesh.Node]int, pace *pacer) map[mesh.Node]error {
+	failures := map[mesh.Node]error{}
 	var mu sync.Mutex
 	var nodes sync.WaitGroup
 	for node, n := range shares {
@@ -110,7 +111,7 @@ func (r *Router) giveAway(ctx context.Context, users []presence.UserID, shares m
 	return failures
 }
 
-func (r *Router) giveTo(ctx context.Context, node presence.Node, users []presence.UserID, pace *pacer) error {
+func (r *Router) giveTo(ctx context.Context, node mesh.Node, users []presence.UserID, pace *pacer) error {
 	for batch := range slices.Chunk(users, adoptBatch) {
 		if pace != nil && !pace.wait(ctx, len(batch)) {
 			return ctx.Err()

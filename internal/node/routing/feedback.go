@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const governEvery = 100 * time.Millisecond
@@ -45,7 +45,7 @@ func (f *feedback) run(ctx context.Context) {
 }
 
 // step returns the nodes to ask.
-func (f *feedback) step(now time.Time, elapsed time.Duration) []presence.Node {
+func (f *feedback) step(now time.Time, elapsed time.Duration) []mesh.Node {
 	serving := f.router.receivers()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -63,7 +63,7 @@ func (f *feedback) step(now time.Time, elapsed time.Duration) []presence.Node {
 	return f.governor.toAsk(serving)
 }
 
-func (f *feedback) ask(ctx context.Context, node presence.Node) {
+func (f *feedback) ask(ctx context.Context, node mesh.Node) {
 	ctx, cancel := context.WithTimeout(ctx, promptAnswer)
 	defer cancel()
 	l, err := loadCall.Ask(ctx, f.router.Peers, node, struct{}{})

@@ -10,6 +10,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
@@ -29,7 +30,7 @@ const (
 // forwarded is a report on its way to a user's new home.
 type forwarded struct {
 	user  presence.UserID
-	to    presence.Instance
+	to    model.Instance
 	data  []byte
 	until time.Time // of the last attempt
 }

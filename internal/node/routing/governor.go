@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 const (
@@ -32,7 +32,7 @@ const (
 type governor struct {
 	configured float64 // cluster.moves_per_s; 0 = adaptive
 	rate       float64 // moves per second
-	receivers  map[presence.Node]*receiver
+	receivers  map[mesh.Node]*receiver
 	turn       int // of the receivers that are asked in turn
 }
 
@@ -45,14 +45,14 @@ type receiver struct {
 }
 
 func newGovernor(configured int) *governor {
-	g := &governor{configured: float64(configured), rate: baseRate, receivers: map[presence.Node]*receiver{}}
+	g := &governor{configured: float64(configured), rate: baseRate, receivers: map[mesh.Node]*receiver{}}
 	if configured > 0 {
 		g.rate = g.configured
 	}
 	return g
 }
 
-func (g *governor) receiver(node presence.Node) *receiver {
+func (g *governor) receiver(node mesh.Node) *receiver {
 	if g.receivers[node] == nil {
 		g.receivers[node] = &receiver{}
 	}
@@ -60,21 +60,21 @@ func (g *governor) receiver(node presence.Node) *receiver {
 }
 
 // arrived records how many users a node has taken during a step.
-func (g *governor) arrived(node presence.Node, users int64, step time.Duration) {
+func (g *governor) arrived(node mesh.Node, users int64, step time.Duration) {
 	r := g.receiver(node)
 	weight := 1 - math.Exp(-step.Seconds()/arrivalMemory.Seconds())
 	r.arriving += weight * (float64(users)/step.Seconds() - r.arriving)
 }
 
 // judged records the outcome of a question that toAsk has proposed.
-func (g *governor) judged(node presence.Node, strained bool, now time.Time) {
+func (g *governor) judged(node mesh.Node, strained bool, now time.Time) {
 	r := g.receiver(node)
 	r.asked, r.strained, r.judgedAt = false, strained, now
 }
 
 // toAsk returns the nodes to ask for their load in this step: the one that takes the most users,
 // and two in turn. The number of calls thus does not depend on the number of nodes.
-func (g *governor) toAsk(serving []presence.Node) (nodes []presence.Node) {
+func (g *governor) toAsk(serving []mesh.Node) (nodes []mesh.Node) {
 	if len(serving) == 0 {
 		return nil
 	}
@@ -85,7 +85,7 @@ func (g *governor) toAsk(serving []presence.Node) (nodes []presence.Node) {
 		}
 	}
 	g.turn += 2
-	for _, node := range []presence.Node{busiest, serving[g.turn%len(serving)], serving[(g.turn+1)%len(serving)]} {
+	for _, node := range []mesh.Node{busiest, serving[g.turn%len(serving)], serving[(g.turn+1)%len(serving)]} {
 		if r := g.receiver(node); !r.asked {
 			r.asked = true
 			nodes = append(nodes, node)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // drainModel is a drain behind a load balancer. Each receiver has a queue of logins.
@@ -29,9 +29,9 @@ type drainOutcome struct {
 
 func (m drainModel) run() (o drainOutcome) {
 	g, step := newGovernor(m.configured), governEvery.Seconds()
-	var serving []presence.Node
+	var serving []mesh.Node
 	for i := range m.capacities {
-		serving = append(serving, presence.Node(i))
+		serving = append(serving, mesh.Node(i))
 	}
 	queues, underWay := make([]float64, len(serving)), make([]float64, m.reconnect/governEvery)
 	for now := time.Unix(0, 0); m.clients > 0; now, o.took = now.Add(governEvery), o.took+governEvery {

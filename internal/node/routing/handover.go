@@ -9,6 +9,8 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
@@ -25,21 +27,21 @@ const (
 
 type offerRequest struct {
 	User   presence.UserID
-	Device presence.DeviceID
+	Device model.DeviceID
 }
 
 type handOverRequest struct {
 	User    presence.UserID
-	Session presence.Session // of the new home
-	To      presence.Instance
-	Device  presence.DeviceID // "" = no socket takes the user along
+	Session model.Session // of the new home
+	To      model.Instance
+	Device  model.DeviceID // "" = no socket takes the user along
 }
 
 // transfer is a checkpoint between two nodes.
 type transfer struct {
 	actors.Checkpoint
-	Log   int64                               // the position in the change log that Carried reflects
-	Nodes map[presence.Node]presence.Instance // what the old home's node numbers mean
+	Log   int64                        // the position in the change log that Carried reflects
+	Nodes map[mesh.Node]model.Instance // what the old home's node numbers mean
 
 	Packed []byte `cbor:",omitempty"` // further friends of Carried; see pack
 }
@@ -107,7 +109,7 @@ func (r *Router) handOver(ctx context.Context, q handOverRequest) (*transfer, er
 		t.Carried = nil
 	}
 	if t.Carried != nil {
-		t.Nodes = map[presence.Node]presence.Instance{}
+		t.Nodes = map[mesh.Node]model.Instance{}
 		for i := range t.Carried.Friends {
 			if m := view.Find(t.Carried.Friends[i].Node); m != nil {
 				t.Nodes[m.Node] = m.Instance
@@ -119,7 +121,7 @@ func (r *Router) handOver(ctx context.Context, q handOverRequest) (*transfer, er
 
 // fetch returns the state of the session that held describes, from its home if that
 // still answers. It returns nil if the user was offline.
-func (r *Router) fetch(ctx context.Context, q ports.RouteQuery, held *presence.Entry, next presence.Session) *transfer {
+func (r *Router) fetch(ctx context.Context, q ports.RouteQuery, held *model.Entry, next model.Session) *transfer {
 	reason, resumable := afterDeath, r.resumable(held)
 	if old, _ := r.Member(held.Node); old != nil {
 		if reason = withSocket; old.Draining || q.Device == "" {
@@ -146,7 +148,7 @@ func (r *Router) fetch(ctx context.Context, q ports.RouteQuery, held *presence.E
 }
 
 // begin starts a user's actor after this node's claim. t may be nil.
-func (r *Router) begin(q ports.RouteQuery, session presence.Session, t *transfer) {
+func (r *Router) begin(q ports.RouteQuery, session model.Session, t *transfer) {
 	r.mu.Lock()
 	delete(r.moved[0], q.User)
 	delete(r.moved[1], q.User)

@@ -8,17 +8,19 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 func TestTransfer_CrossesWhole(t *testing.T) {
 	at := geo.Point{Lat: 1, Lng: 2}
-	sent := transfer{Log: 7, Nodes: map[presence.Node]presence.Instance{0: n1, 4: n2}, Checkpoint: actors.Checkpoint{
-		Fixes: []presence.Fix{{At: at, TS: 5}}, Heard: 6,
+	sent := transfer{Log: 7, Nodes: map[mesh.Node]model.Instance{0: n1, 4: n2}, Checkpoint: actors.Checkpoint{
+		Fixes: []model.Fix{{At: at, TS: 5}}, Heard: 6,
 		Carried: &actors.Carried{
-			All: presence.Share{Mode: presence.Area, Until: 9},
+			All: model.Share{Mode: presence.Area, Until: 9},
 			Area: &actors.CarriedArea{
-				Places: []presence.Place{{At: at, Days: 2}}, Dwell: presence.Dwell{At: at, Sum: 0.5}, Shown: &presence.Position{At: at},
+				Places: []model.Place{{At: at, Days: 2}}, Dwell: model.Dwell{At: at, Sum: 0.5}, Shown: &presence.Position{At: at},
 			},
 			Friends: []actors.CarriedFriend{{User: 2, Node: 4, Near: &actors.CarriedNear{At: at, Shown: &presence.Position{User: "bob", At: at}}}},
 		},
@@ -32,12 +34,12 @@ func TestTransfer_CrossesWhole(t *testing.T) {
 
 func TestTransfer_PackingLosesNothing(t *testing.T) {
 	friends := []actors.CarriedFriend{
-		{User: 1, Share: presence.Share{Mode: presence.None}},
+		{User: 1, Share: model.Share{Mode: presence.None}},
 		plainFriend(2, 1<<47, 1<<31, 255),
-		{User: 3, Share: presence.Share{Mode: presence.Exact}, GraceEnds: 5},
-		{User: 4, Share: presence.Share{Mode: presence.Exact, Until: 9}},
+		{User: 3, Share: model.Share{Mode: presence.Exact}, GraceEnds: 5},
+		{User: 4, Share: model.Share{Mode: presence.Exact, Until: 9}},
 		plainFriend(1<<40, 0, 0, 0),
-		{User: 1 << 41, Share: presence.Share{Mode: presence.Exact}, Near: &actors.CarriedNear{Exit: 3}},
+		{User: 1 << 41, Share: model.Share{Mode: presence.Exact}, Near: &actors.CarriedNear{Exit: 3}},
 	}
 	carried := &actors.Carried{Friends: friends}
 	sent := transfer{Checkpoint: actors.Checkpoint{Carried: carried}}

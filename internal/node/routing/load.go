@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/node/peer"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const (
@@ -45,7 +45,7 @@ func (r *Router) load(context.Context, struct{}) (load, error) {
 }
 
 // promptLoads returns the loads of the other nodes that answer promptly.
-func (r *Router) promptLoads(ctx context.Context) map[presence.Node]load {
+func (r *Router) promptLoads(ctx context.Context) map[mesh.Node]load {
 	ctx, cancel := context.WithTimeout(ctx, promptAnswer)
 	defer cancel()
 	loads, _ := loadCall.AskAll(ctx, r.Peers, struct{}{})
@@ -53,7 +53,7 @@ func (r *Router) promptLoads(ctx context.Context) map[presence.Node]load {
 }
 
 // receivers returns the other nodes that take users.
-func (r *Router) receivers() (nodes []presence.Node) {
+func (r *Router) receivers() (nodes []mesh.Node) {
 	for _, m := range r.Members.View().Others {
 		if m.Here() && !m.Draining {
 			nodes = append(nodes, m.Node)

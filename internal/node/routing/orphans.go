@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
@@ -15,7 +16,7 @@ import (
 // lack the user until some node resumes that actor.
 type orphan struct {
 	user presence.UserID
-	home presence.Instance
+	home model.Instance
 	// giveUp is when failed attempts are no longer repeated, unless another friend looks for the user.
 	giveUp time.Time
 }
@@ -31,7 +32,7 @@ const (
 const maxOrphans = 1 << 16
 
 // onlineUntil returns when the user of an entry goes offline, given that its home is gone.
-func (r *Router) onlineUntil(e *presence.Entry) presence.Millis {
+func (r *Router) onlineUntil(e *model.Entry) presence.Millis {
 	last := max(e.TS, e.Rested)
 	if at, ok := r.Members.DiedAt(e.Node); ok {
 		last = presence.Millis(r.cfg.Now().Add(-time.Since(at)).UnixMilli())
@@ -40,7 +41,7 @@ func (r *Router) onlineUntil(e *presence.Entry) presence.Millis {
 }
 
 // resumable reports whether friends may still see the position in another instance's entry.
-func (r *Router) resumable(e *presence.Entry) bool {
+func (r *Router) resumable(e *model.Entry) bool {
 	_, died := r.Members.DiedAt(e.Node)
 	_, unburied, _ := r.Members.Find(e.Node)
 	return e.Located && !r.isSelf(e.Node) && (died && unburied || r.onlineUntil(e) > presence.Millis(r.cfg.Now().UnixMilli()))
@@ -48,7 +49,7 @@ func (r *Router) resumable(e *presence.Entry) bool {
 
 // reconstruct makes a checkpoint from a cache entry. History supplies the whole fix: the
 // entry lacks speed and battery, and may hold only the centre of an area.
-func (r *Router) reconstruct(ctx context.Context, user presence.UserID, e *presence.Entry) *actors.Checkpoint {
+func (r *Router) reconstruct(ctx context.Context, user presence.UserID, e *model.Entry) *actors.Checkpoint {
 	c := &actors.Checkpoint{Heard: max(e.TS, e.Rested), Still: e.Rested != 0, Tracked: e.Until != 0, Lasts: e.Lasts, Until: r.onlineUntil(e), Radius: e.Radius, CutOff: true}
 	var page store.HistoryPage
 	if !presence.IsSet(e.Accuracy) || !r.Busy() { // with an accuracy, the position is exact; waiting logins matter more than the rest
@@ -56,18 +57,18 @@ func (r *Router) reconstruct(ctx context.Context, user presence.UserID, e *prese
 	}
 	for i := range page.Rows {
 		if fix := page.Rows[i].Fix; fix.TS == e.TS && (fix.At == e.At || presence.AreaGrid.Snap(fix.At) == e.At) {
-			c.Fixes = []presence.Fix{fix}
+			c.Fixes = []model.Fix{fix}
 			return c
 		}
 	}
 	if unset := presence.Unset(); presence.AreaGrid.Snap(e.At) != e.At {
-		c.Fixes = []presence.Fix{{At: e.At, TS: e.TS, Accuracy: e.Accuracy, Speed: unset, Heading: unset, Battery: unset}}
+		c.Fixes = []model.Fix{{At: e.At, TS: e.TS, Accuracy: e.Accuracy, Speed: unset, Heading: unset, Battery: unset}}
 	}
 	return c
 }
 
 // orphaned reports whether an entry is an orphan's, and if so queues the user for rescue.
-func (r *Router) orphaned(user presence.UserID, e *presence.Entry) bool {
+func (r *Router) orphaned(user presence.UserID, e *model.Entry) bool {
 	if m, known := r.Member(e.Node); m != nil || !known || !r.resumable(e) {
 		return false
 	}
@@ -83,7 +84,7 @@ func (r *Router) orphaned(user presence.UserID, e *presence.Entry) bool {
 // rescue finds new homes for queued orphans until ctx ends.
 func (r *Router) rescue(ctx context.Context) {
 	for {
-		byHome := map[presence.Instance][]orphan{}
+		byHome := map[model.Instance][]orphan{}
 		for range max(1, len(r.orphans)) {
 			select {
 			case o := <-r.orphans:
@@ -105,7 +106,7 @@ func (r *Router) rescue(ctx context.Context) {
 }
 
 // tryRescue resumes the orphans of one home, and reports false if that has failed.
-func (r *Router) tryRescue(ctx context.Context, home presence.Instance, orphans []orphan) bool {
+func (r *Router) tryRescue(ctx context.Context, home model.Instance, orphans []orphan) bool {
 	if !r.Members.Stopped(ctx, home) {
 		return true // it may be on the other side of a partition
 	}

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -11,8 +13,8 @@ import (
 const packedFriend = 8 + 8 + 4 + 1
 
 // plainFriend returns a friend who is out of view and has the default share, as most are.
-func plainFriend(user presence.UserID, version presence.Version, rev uint32, node presence.Node) actors.CarriedFriend {
-	return actors.CarriedFriend{User: user, Version: version, Rev: rev, Node: node, Share: presence.Share{Mode: presence.Exact}}
+func plainFriend(user presence.UserID, version model.Version, rev uint32, node mesh.Node) actors.CarriedFriend {
+	return actors.CarriedFriend{User: user, Version: version, Rev: rev, Node: node, Share: model.Share{Mode: presence.Exact}}
 }
 
 // pack moves the plain friends into t.Packed, because decoding them from CBOR would be the
@@ -46,11 +48,11 @@ func (t *transfer) unpack() {
 	all := make([]actors.CarriedFriend, 0, len(others)+len(t.Packed)/packedFriend)
 	for b := t.Packed; len(b) >= packedFriend; b = b[packedFriend:] {
 		user := presence.UserID(binary.LittleEndian.Uint64(b))
-		version := presence.Version(binary.LittleEndian.Uint64(b[8:]))
+		version := model.Version(binary.LittleEndian.Uint64(b[8:]))
 		for ; len(others) > 0 && others[0].User < user; others = others[1:] {
 			all = append(all, others[0])
 		}
-		all = append(all, plainFriend(user, version, binary.LittleEndian.Uint32(b[16:]), presence.Node(b[20])))
+		all = append(all, plainFriend(user, version, binary.LittleEndian.Uint32(b[16:]), mesh.Node(b[20])))
 	}
 	t.Carried.Friends, t.Packed = append(all, others...), nil
 }

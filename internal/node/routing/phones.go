@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -58,7 +59,7 @@ func (r *Router) Homes(ctx context.Context, users []presence.UserID) (map[presen
 }
 
 // entriesOf returns the entry of each user. One that is missing, or cannot be read, is the zero value.
-func (r *Router) entriesOf(ctx context.Context, users []presence.UserID) ([]presence.Entry, error) {
+func (r *Router) entriesOf(ctx context.Context, users []presence.UserID) ([]model.Entry, error) {
 	if len(users) == 0 {
 		return nil, nil
 	}
@@ -66,7 +67,7 @@ func (r *Router) entriesOf(ctx context.Context, users []presence.UserID) ([]pres
 	if err != nil {
 		return nil, err
 	}
-	entries := make([]presence.Entry, len(users))
+	entries := make([]model.Entry, len(users))
 	found, _ := r.Cache.Locate(ctx, names)
 	for _, f := range found {
 		entries[f.Index] = f.Entry

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/presence"
 )
 
 const (
@@ -56,7 +56,7 @@ func (r *Router) rebalance(ctx context.Context) {
 				pausedUntil = time.Now().Add(rest)
 			}
 		}
-		maps.DeleteFunc(loads, func(_ presence.Node, l load) bool { return !l.Ready })
+		maps.DeleteFunc(loads, func(_ mesh.Node, l load) bool { return !l.Ready })
 		shares := phones.plan(loads, most)
 		if shed > 0 || len(shares) > 0 {
 			r.shedPhones(ctx, shares, pace)
@@ -78,7 +78,7 @@ func (r *Router) shedClients(ctx context.Context, n int, rate float64) {
 
 // loads returns the loads of all nodes; this one is 0. It returns nil while this node is not ready,
 // or another does not answer: users are about to move anyway.
-func (r *Router) loads(ctx context.Context) map[presence.Node]load {
+func (r *Router) loads(ctx context.Context) map[mesh.Node]load {
 	if !r.Ready() {
 		return nil
 	}
@@ -90,7 +90,7 @@ func (r *Router) loads(ctx context.Context) map[presence.Node]load {
 	if !own.Ready {
 		return nil
 	}
-	loads := map[presence.Node]load{0: own}
+	loads := map[mesh.Node]load{0: own}
 	for _, m := range r.Members.View().Others {
 		if !m.Here() {
 			continue
@@ -104,7 +104,7 @@ func (r *Router) loads(ctx context.Context) map[presence.Node]load {
 	return loads
 }
 
-func ownFirst(loads map[presence.Node]load) (all []load) {
+func ownFirst(loads map[mesh.Node]load) (all []load) {
 	for _, node := range slices.Sorted(maps.Keys(loads)) {
 		all = append(all, loads[node])
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -23,7 +24,7 @@ type phoneBalancer struct{ active bool }
 
 // plan returns the shares of the other nodes in this round, which add up to at most most. Each node
 // fills the same fraction of every deficit, so together they do not overfill one.
-func (b *phoneBalancer) plan(loads map[presence.Node]load, most int) map[presence.Node]int {
+func (b *phoneBalancer) plan(loads map[mesh.Node]load, most int) map[mesh.Node]int {
 	counts, mean := phoneCounts(loads), 0.0
 	for _, n := range counts {
 		mean += float64(n) / float64(len(counts))
@@ -45,7 +46,7 @@ func (b *phoneBalancer) plan(loads map[presence.Node]load, most int) map[presenc
 		return nil
 	}
 	fraction := min(own, float64(most)) / surplus
-	shares, owed := map[presence.Node]int{}, 0.0
+	shares, owed := map[mesh.Node]int{}, 0.0
 	for node, n := range counts {
 		deficit := max(mean-float64(n), 0)
 		owed += min(fraction*deficit, own/surplus*float64(maxIntake*most))
@@ -57,7 +58,7 @@ func (b *phoneBalancer) plan(loads map[presence.Node]load, most int) map[presenc
 }
 
 // shedPhones gives users without a socket to other nodes.
-func (r *Router) shedPhones(ctx context.Context, shares map[presence.Node]int, pace *pacer) {
+func (r *Router) shedPhones(ctx context.Context, shares map[mesh.Node]int, pace *pacer) {
 	n := 0
 	for _, share := range shares {
 		n += share

@@ -6,11 +6,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 func TestADrainGivesPhonesToTheEmptiestNodes(t *testing.T) {
-	type counts = map[presence.Node]int
+	type counts = map[mesh.Node]int
 	require.Equal(t, counts{1: 10}, fillEmptiest(10, counts{1: 0, 2: 50}))
 	require.Equal(t, counts{1: 35, 2: 6}, fillEmptiest(41, counts{1: -20, 2: 10, 3: 50}))
 	require.Equal(t, counts{1: 2, 2: 1}, fillEmptiest(3, counts{1: -9, 2: -8}))
@@ -24,9 +24,9 @@ func balancePhones(t *testing.T, phones []int, rounds int) (moved int) {
 	for range rounds {
 		seen := slices.Clone(phones)
 		for i := range phones {
-			loads := map[presence.Node]load{}
+			loads := map[mesh.Node]load{}
 			for k := range phones {
-				loads[presence.Node(k)] = load{Users: seen[(i+k)%len(phones)]}
+				loads[mesh.Node(k)] = load{Users: seen[(i+k)%len(phones)]}
 			}
 			for node, n := range balancers[i].plan(loads, most) {
 				phones[i] -= n

@@ -8,13 +8,15 @@ import (
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Route implements ports.Router.
 func (r *Router) Route(ctx context.Context, q ports.RouteQuery) (ports.Peer, error) {
-	home, err := r.resolve(ctx, q, presence.Instance{})
+	home, err := r.resolve(ctx, q, model.Instance{})
 	switch {
 	case err != nil || home == 0:
 		return nil, err
@@ -27,13 +29,13 @@ func (r *Router) Route(ctx context.Context, q ports.RouteQuery) (ports.Peer, err
 // Claim makes this node the user's home unless another live node is, and reports whether
 // this node is the home now. Send the user's actor a report right afterwards.
 func (r *Router) Claim(ctx context.Context, user presence.UserID, public presence.PublicID) (bool, error) {
-	home, err := r.resolve(ctx, ports.RouteQuery{User: user, Public: public, Claim: true, Forwarded: true}, presence.Instance{})
+	home, err := r.resolve(ctx, ports.RouteQuery{User: user, Public: public, Claim: true, Forwarded: true}, model.Instance{})
 	return err == nil && home == 0, err
 }
 
 // resolve returns the node that serves q; 0 is this one. leaving is an instance that is
 // known to be draining or dead, although gossip may not say so yet.
-func (r *Router) resolve(ctx context.Context, q ports.RouteQuery, leaving presence.Instance) (presence.Node, error) {
+func (r *Router) resolve(ctx context.Context, q ports.RouteQuery, leaving model.Instance) (mesh.Node, error) {
 	unlock, err := r.lock(ctx, q.User)
 	if err != nil {
 		return 0, account.GatewayError(err)
@@ -78,7 +80,7 @@ func (r *Router) resolve(ctx context.Context, q ports.RouteQuery, leaving presen
 
 // Member returns the other live node that runs as instance i, or nil. known is false if i
 // has started so recently that gossip has not shown it yet.
-func (r *Router) Member(i presence.Instance) (m *cluster.Member, known bool) {
+func (r *Router) Member(i model.Instance) (m *cluster.Member, known bool) {
 	if i.Name == "" || i.Name == r.cfg.Name {
 		return nil, true
 	}
@@ -100,19 +102,19 @@ func (r *Router) Member(i presence.Instance) (m *cluster.Member, known bool) {
 }
 
 // isSelf reports whether i is this process, under its present or its former registration.
-func (r *Router) isSelf(i presence.Instance) bool {
+func (r *Router) isSelf(i model.Instance) bool {
 	view := r.Members.View()
 	return i == r.Cache.Node() || view.Process(i) == &view.Self
 }
 
 // yields reports whether this node may take users from the live node m.
-func (r *Router) yields(m *cluster.Member, leaving presence.Instance) bool {
+func (r *Router) yields(m *cluster.Member, leaving model.Instance) bool {
 	return (m.Draining || m.Instance == leaving) && !r.yielding()
 }
 
 // Fallback returns the node for a user without a home. Nodes with the same view of the
 // cluster choose the same one, so the user's limits are counted in one place.
-func (r *Router) Fallback(user presence.UserID) presence.Node {
+func (r *Router) Fallback(user presence.UserID) mesh.Node {
 	view := r.Members.View()
 	serving := make([]*cluster.Member, 0, len(view.Others)+1)
 	if !r.yielding() {

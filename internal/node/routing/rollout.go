@@ -8,15 +8,16 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // drainingCall tells a node that the caller is about to send its clients away.
 const drainingCall peer.Call[drainNotice, struct{}] = "draining"
 
 type drainNotice struct {
-	From       presence.Instance
+	From       model.Instance
 	MaxClients int // of each receiver
 	Within     time.Duration
 }
@@ -51,7 +52,7 @@ func (r *Router) announceDrain(ctx context.Context, end time.Time) {
 
 // capFor returns the most clients that a node should have after a drain. The receivers together
 // always have room for all clients.
-func capFor(draining load, others map[presence.Node]load) int {
+func capFor(draining load, others map[mesh.Node]load) int {
 	clients, nodes, receivers := float64(draining.Clients), 1.0, 0.0
 	for _, l := range others {
 		clients += float64(l.Clients)
@@ -79,10 +80,10 @@ func (r *Router) onDraining(_ context.Context, notice drainNotice) (struct{}, er
 // rollout is what a node knows of the recent drains of others.
 type rollout struct {
 	mu      sync.Mutex
-	running map[presence.Instance]announcedDrain // at most one per member
-	drains  int                                  // in a row, with less than rolloutGap between them
-	nodes   int                                  // the most members during those
-	seenAt  time.Time                            // when one was last seen running
+	running map[model.Instance]announcedDrain // at most one per member
+	drains  int                               // in a row, with less than rolloutGap between them
+	nodes   int                               // the most members during those
+	seenAt  time.Time                         // when one was last seen running
 }
 
 type announcedDrain struct {
@@ -95,7 +96,7 @@ func (o *rollout) note(n drainNotice, view *cluster.View, now time.Time) (maxCli
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.refresh(view, now); now.Sub(o.seenAt) > rolloutGap {
-		o.running, o.drains, o.nodes = map[presence.Instance]announcedDrain{}, 0, 0
+		o.running, o.drains, o.nodes = map[model.Instance]announcedDrain{}, 0, 0
 	}
 	o.running[n.From] = announcedDrain{n.MaxClients, now.Add(n.Within)}
 	o.drains, o.nodes, o.seenAt = o.drains+1, max(o.nodes, countMembers(view)), now
@@ -125,7 +126,7 @@ func (o *rollout) resting(view *cluster.View, now time.Time) bool {
 
 // refresh forgets the drains that have ended.
 func (o *rollout) refresh(view *cluster.View, now time.Time) {
-	maps.DeleteFunc(o.running, func(from presence.Instance, d announcedDrain) bool {
+	maps.DeleteFunc(o.running, func(from model.Instance, d announcedDrain) bool {
 		m := view.Process(from)
 		return m == nil || !m.Here() || now.After(d.end)
 	})

@@ -9,8 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestH7_TheCapLeavesRoomAndCostsFewAttempts(t *testing.T) {
@@ -19,11 +20,11 @@ func TestH7_TheCapLeavesRoomAndCostsFewAttempts(t *testing.T) {
 		clients, rng := slices.Repeat([]int{each}, nodes), rand.New(rand.NewPCG(1, 2))
 		moves, attempts, peak := 0, 0, 0
 		for draining := range nodes {
-			others := map[presence.Node]load{}
+			others := map[mesh.Node]load{}
 			for i, n := range clients {
-				others[presence.Node(i)] = load{Clients: n, Ready: true}
+				others[mesh.Node(i)] = load{Clients: n, Ready: true}
 			}
-			delete(others, presence.Node(draining))
+			delete(others, mesh.Node(draining))
 			most := capFor(load{Clients: clients[draining]}, others)
 			require.GreaterOrEqual(t, most*(nodes-1), nodes*each)
 			for clients[draining] > 0 {
@@ -48,7 +49,7 @@ func viewOf(names ...string) *cluster.View {
 	view := &cluster.View{}
 	for _, name := range names {
 		m := cluster.Member{State: registry.Alive}
-		m.Instance = presence.Instance{Name: name, Epoch: 1}
+		m.Instance = model.Instance{Name: name, Epoch: 1}
 		view.Others = append(view.Others, m)
 	}
 	return view

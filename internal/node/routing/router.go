@@ -16,6 +16,8 @@ import (
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
@@ -53,7 +55,7 @@ type Ports struct {
 	Cap       *socket.Cap
 
 	// Here returns the session of a user's actor on this node; 0 = there is none.
-	Here func(context.Context, presence.UserID) (presence.Session, error)
+	Here func(context.Context, presence.UserID) (model.Session, error)
 	// Elsewhere asks all other nodes for these users. complete is false if one did not answer.
 	Elsewhere func(context.Context, []presence.UserID) (found map[presence.UserID]Home, complete bool)
 	// Screen removes the fixes that a hold withholds from a forwarded report.
@@ -66,13 +68,13 @@ type Ports struct {
 
 // Home is where a session runs.
 type Home struct {
-	Instance presence.Instance
-	Session  presence.Session
+	Instance model.Instance
+	Session  model.Session
 }
 
 // Store is the part of the database that routing uses.
 type Store interface {
-	NextSession(ctx context.Context, user presence.UserID, least presence.Session) (presence.Session, error)
+	NextSession(ctx context.Context, user presence.UserID, least model.Session) (model.Session, error)
 	UserByID(ctx context.Context, id presence.UserID) (store.User, error)
 	PublicIDs(ctx context.Context, users []presence.UserID) ([]presence.PublicID, error)
 	Query(ctx context.Context, q store.HistoryQuery) (store.HistoryPage, error)
@@ -83,11 +85,11 @@ type Store interface {
 type Members interface {
 	View() *cluster.View
 	// Find returns the node of an instance. there: its users may be online. sure: that is known.
-	Find(presence.Instance) (node presence.Node, there, sure bool)
+	Find(model.Instance) (node mesh.Node, there, sure bool)
 	// DiedAt returns when gossip gave up an instance; ok is false if it is alive or unknown.
-	DiedAt(presence.Instance) (at time.Time, ok bool)
+	DiedAt(model.Instance) (at time.Time, ok bool)
 	// Stopped tells a dead instance from one beyond a partition.
-	Stopped(context.Context, presence.Instance) bool
+	Stopped(context.Context, model.Instance) bool
 	// Linked reports whether the link to a member works.
 	Linked(*cluster.Member) bool
 	// StepDown tells the others whether they are to take this node's users.

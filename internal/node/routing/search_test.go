@@ -12,18 +12,19 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // oddUsersAt answers a search after a delay, as if one node were silent.
-func oddUsersAt(home presence.Instance, delay time.Duration, searches *atomic.Int32) searchPlan {
+func oddUsersAt(home model.Instance, delay time.Duration, searches *atomic.Int32) searchPlan {
 	return searchPlan{gap: maxSearchGap, ask: func(ctx context.Context, users []presence.UserID) (map[presence.UserID]Home, bool) {
 		searches.Add(1)
 		<-time.After(delay)
 		found := map[presence.UserID]Home{}
 		for _, user := range users {
 			if user%2 == 1 && ctx.Err() == nil {
-				found[user] = Home{home, presence.Session(user)}
+				found[user] = Home{home, model.Session(user)}
 			}
 		}
 		return found, false

@@ -9,6 +9,8 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
@@ -40,11 +42,11 @@ var errYielding = errors.New("the node takes no users")
 // Alerts is the queue of observations that this node has yet to store.
 type Alerts interface {
 	// Unrecorded returns those of a user, or with 0 of everybody.
-	Unrecorded(presence.UserID) []*presence.Observation
+	Unrecorded(presence.UserID) []*model.Observation
 	// Forget removes those that another node has stored.
-	Forget([]*presence.Observation)
+	Forget([]*model.Observation)
 	// Record stores those of another node.
-	Record(context.Context, []*presence.Observation) error
+	Record(context.Context, []*model.Observation) error
 }
 
 // Health is what a node knows of its own faults.
@@ -168,7 +170,7 @@ func (r *Router) answerSpared(ctx context.Context, fault string) (proven bool, e
 
 // passAlerts has another node store the queued observations of a user, or with 0 of everybody.
 // What it does not store stays queued.
-func (r *Router) passAlerts(ctx context.Context, to presence.Node, user presence.UserID) {
+func (r *Router) passAlerts(ctx context.Context, to mesh.Node, user presence.UserID) {
 	for some := range slices.Chunk(r.Alerts.Unrecorded(user), recordBatch) {
 		data, err := cbor.Marshal(some)
 		if err == nil {
@@ -184,7 +186,7 @@ func (r *Router) passAlerts(ctx context.Context, to presence.Node, user presence
 }
 
 func (r *Router) record(ctx context.Context, data []byte) (struct{}, error) {
-	var all []*presence.Observation
+	var all []*model.Observation
 	if cbor.Unmarshal(data, &all) != nil || slices.Contains(all, nil) {
 		return struct{}{}, errors.New("malformed observations")
 	}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Faults of a node whose database answers pings.
@@ -231,7 +231,7 @@ func (h *History) Observe(to store.Appender) store.Appender {
 }
 
 // Append implements store.Appender.
-func (h *History) Append(ctx context.Context, batches []*presence.Batch) error {
+func (h *History) Append(ctx context.Context, batches []*model.Batch) error {
 	h.trying.CompareAndSwap(nil, new(time.Now()))
 	err := h.to.Append(ctx, batches)
 	if err == nil {

@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
-	"github.com/kith-nearby/kith/presence"
 )
 
 type follower struct{ lags, failing atomic.Bool }
@@ -25,7 +25,7 @@ func (f *follower) Lag() (time.Duration, bool) {
 // slowHistory takes 8 s for a commit, and answers a probe at once.
 type slowHistory struct{ full atomic.Bool }
 
-func (h *slowHistory) Append(ctx context.Context, batches []*presence.Batch) error {
+func (h *slowHistory) Append(ctx context.Context, batches []*model.Batch) error {
 	if len(batches) > 0 && (!task.Pause(ctx, 8*time.Second) || h.full.Load()) {
 		return store.ErrUnavailable
 	}
@@ -36,7 +36,7 @@ func TestFaults_HistoryMustStallAndNotJustBeSlow(t *testing.T) {
 	withReadiness(t, func(t *testing.T, r *Readiness, _ *pingedStore) {
 		ctx, db := t.Context(), new(slowHistory)
 		history := r.Work.History.Observe(db)
-		defer task.Start(ctx, task.Every(time.Millisecond, func(ctx context.Context) { _ = history.Append(ctx, make([]*presence.Batch, 1)) }))()
+		defer task.Start(ctx, task.Every(time.Millisecond, func(ctx context.Context) { _ = history.Append(ctx, make([]*model.Batch, 1)) }))()
 		for range 300 {
 			time.Sleep(time.Second)
 			require.Empty(t, r.NotReady())

@@ -6,12 +6,12 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestHealth_Summary(t *testing.T) {
-	members := []ports.Member{{Instance: presence.Instance{Name: "n1"}, State: "live", Self: true}, {State: "suspect"}, {State: "dead"}}
+	members := []ports.Member{{Instance: model.Instance{Name: "n1"}, State: "live", Self: true}, {State: "suspect"}, {State: "dead"}}
 	redis := func(node string) ports.Problem { return problem("redis", node, "has no Redis; start it") }
 	draining := []ports.Problem{problem("draining", "n1", "is shutting down; wait")}
 	for want, c := range map[string]struct {
@@ -51,7 +51,7 @@ func TestHealth_Summary(t *testing.T) {
 }
 
 func TestHealth_Limits(t *testing.T) {
-	c := Overview{Ready: new(Readiness), Config: new(config.Default()), Instance: func() presence.Instance { return presence.Instance{Name: "n1"} }}
+	c := Overview{Ready: new(Readiness), Config: new(config.Default()), Instance: func() model.Instance { return model.Instance{Name: "n1"} }}
 	c.Config.Store.URL = "postgres://localhost/kith"
 	c.Ready.phase.Store(int32(Serving))
 	assert.Empty(t, c.ownProblems(ports.Usage{CPU: new(0.8), Files: new(0.1)}, false))

@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors/instance"
 	"github.com/kith-nearby/kith/actors/reaper"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/liveness"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -23,7 +24,7 @@ type Overview struct {
 	Usage    func() ports.Usage
 	Findings func() []ports.Finding
 	Version  string
-	Instance func() presence.Instance
+	Instance func() model.Instance
 	URL      func() string
 	Stop     func(force bool)
 	Actors   func(*host.Host) map[string]int // of an embedding program, by kind
@@ -66,7 +67,7 @@ func describe(own nodeStatus) ports.ClusterInfo {
 	own.Member.Self = true
 	return ports.ClusterInfo{
 		Members: []ports.Member{own.Member}, Rooms: own.Member.Rooms, LastReap: own.LastReap,
-		Actors: map[presence.Instance]map[string]int{own.Member.Instance: own.Actors}, Health: ports.Health{Problems: own.Problems, Warnings: own.Warnings},
+		Actors: map[model.Instance]map[string]int{own.Member.Instance: own.Actors}, Health: ports.Health{Problems: own.Problems, Warnings: own.Warnings},
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -25,7 +26,7 @@ type dropLog struct {
 
 // userDrops exists until a flush finds that the user has had no drop since the one before.
 type userDrops struct {
-	pending []presence.Drop
+	pending []model.Drop
 	direct  int // writes by requests
 	recent  bool
 }
@@ -35,7 +36,7 @@ func newDropLog(db store.DroppedPoints) *dropLog {
 }
 
 // AddDrop implements ports.Phones.
-func (l *dropLog) AddDrop(ctx context.Context, user presence.UserID, drop presence.Drop) {
+func (l *dropLog) AddDrop(ctx context.Context, user presence.UserID, drop model.Drop) {
 	l.mu.Lock()
 	u := l.queue(user, drop)
 	direct := u != nil && u.direct < directDrops
@@ -49,14 +50,14 @@ func (l *dropLog) AddDrop(ctx context.Context, user presence.UserID, drop presen
 }
 
 // Drops implements ports.Phones.
-func (l *dropLog) Drops(ctx context.Context, user presence.UserID) ([]presence.Drop, error) {
+func (l *dropLog) Drops(ctx context.Context, user presence.UserID) ([]model.Drop, error) {
 	l.flushUser(ctx, user)
 	all, err := l.store.Drops(ctx, user)
 	return all, unavailableIf(err)
 }
 
 // queue adds drop to what is pending, and returns nil if there is no room for the user. l.mu is held.
-func (l *dropLog) queue(user presence.UserID, drop presence.Drop) *userDrops {
+func (l *dropLog) queue(user presence.UserID, drop model.Drop) *userDrops {
 	u := l.users[user]
 	if u == nil {
 		if len(l.users) >= maxTracked {
@@ -66,7 +67,7 @@ func (l *dropLog) queue(user presence.UserID, drop presence.Drop) *userDrops {
 		l.users[user] = u
 	}
 	u.recent = true
-	if i := slices.IndexFunc(u.pending, func(d presence.Drop) bool { return d.Device == drop.Device }); i >= 0 {
+	if i := slices.IndexFunc(u.pending, func(d model.Drop) bool { return d.Device == drop.Device }); i >= 0 {
 		total := u.pending[i].Count + drop.Count
 		if drop.At >= u.pending[i].At {
 			u.pending[i] = drop
@@ -79,7 +80,7 @@ func (l *dropLog) queue(user presence.UserID, drop presence.Drop) *userDrops {
 }
 
 func (l *dropLog) flushUser(ctx context.Context, user presence.UserID) {
-	taken := map[presence.UserID][]presence.Drop{}
+	taken := map[presence.UserID][]model.Drop{}
 	l.mu.Lock()
 	if u := l.users[user]; u != nil && len(u.pending) > 0 {
 		taken[user], u.pending = u.pending, nil
@@ -90,7 +91,7 @@ func (l *dropLog) flushUser(ctx context.Context, user presence.UserID) {
 
 // flush writes everything that is pending, in one transaction.
 func (l *dropLog) flush(ctx context.Context) {
-	taken := map[presence.UserID][]presence.Drop{}
+	taken := map[presence.UserID][]model.Drop{}
 	l.mu.Lock()
 	for user, u := range l.users {
 		if len(u.pending) > 0 {
@@ -106,7 +107,7 @@ func (l *dropLog) flush(ctx context.Context) {
 }
 
 // write queues the drops again if the store fails.
-func (l *dropLog) write(ctx context.Context, taken map[presence.UserID][]presence.Drop) {
+func (l *dropLog) write(ctx context.Context, taken map[presence.UserID][]model.Drop) {
 	if len(taken) == 0 || l.store.AddDrops(ctx, taken) == nil {
 		return
 	}

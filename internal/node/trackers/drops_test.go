@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -16,7 +17,7 @@ type countedDrops struct {
 	writes, points int64
 }
 
-func (c *countedDrops) AddDrops(_ context.Context, drops map[presence.UserID][]presence.Drop) error {
+func (c *countedDrops) AddDrops(_ context.Context, drops map[presence.UserID][]model.Drop) error {
 	c.writes++
 	if c.failure == nil {
 		for _, d := range drops[1] {
@@ -31,7 +32,7 @@ func TestDropLog_AFloodIsWrittenOncePerFlush(t *testing.T) {
 	log := newDropLog(db)
 	for _, db.failure = range []error{nil, context.DeadlineExceeded, nil} {
 		for range 1000 {
-			log.AddDrop(t.Context(), 1, presence.Drop{Device: "pixel", Count: 1})
+			log.AddDrop(t.Context(), 1, model.Drop{Device: "pixel", Count: 1})
 		}
 		log.flush(t.Context())
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -30,23 +31,23 @@ func unavailableIf(err error) error {
 }
 
 // LastFix implements ports.Phones. It usually needs one query of history.
-func (t *Trackers) LastFix(ctx context.Context, user presence.UserID, device presence.DeviceID) (presence.Fix, error) {
+func (t *Trackers) LastFix(ctx context.Context, user presence.UserID, device model.DeviceID) (model.Fix, error) {
 	if t.NoHistory {
-		return presence.Fix{}, ports.ErrNotFound
+		return model.Fix{}, ports.ErrNotFound
 	}
 	previous, err := t.previous(ctx, user)
 	if err != nil {
-		return presence.Fix{}, unavailableIf(err)
+		return model.Fix{}, unavailableIf(err)
 	}
 	q := store.HistoryQuery{User: user, From: presence.Millis(t.now().UnixMilli()) - firstWindow, Limit: trackedBatch}
 	if previous.Device == device {
 		q.From = previous.TS
 	}
-	var last *presence.Fix
+	var last *model.Fix
 	for window, i := firstWindow, 0; i < lastFixQueries && q.From > 0; i++ {
 		page, err := t.store.Query(ctx, q)
 		if err != nil {
-			return presence.Fix{}, unavailableIf(err)
+			return model.Fix{}, unavailableIf(err)
 		}
 		if i == 0 && previous.Device == device && page.Next == "" && !slices.ContainsFunc(page.Rows, func(r store.HistoryRow) bool { return r.Device == device }) {
 			break // its last fix has been deleted, and an older one would move the user
@@ -66,11 +67,11 @@ func (t *Trackers) LastFix(ctx context.Context, user presence.UserID, device pre
 		window *= 4
 		q.From, q.To = q.From-window, q.From
 	}
-	return presence.Fix{}, ports.ErrNotFound
+	return model.Fix{}, ports.ErrNotFound
 }
 
 // sinceRestore returns ports.ErrNotFound for a fix from a restored backup, which may lack later ones.
-func (t *Trackers) sinceRestore(ctx context.Context, fix *presence.Fix) error {
+func (t *Trackers) sinceRestore(ctx context.Context, fix *model.Fix) error {
 	if t.restored.Load() == nil { // no node runs during a restore
 		at, err := t.store.Raise(ctx, "restored", 0)
 		if err != nil {
@@ -85,7 +86,7 @@ func (t *Trackers) sinceRestore(ctx context.Context, fix *presence.Fix) error {
 }
 
 // lastOf returns the last fix in rows that says where device is, or nil.
-func lastOf(rows []store.HistoryRow, device presence.DeviceID) *presence.Fix {
+func lastOf(rows []store.HistoryRow, device model.DeviceID) *model.Fix {
 	for i := len(rows) - 1; i >= 0; i-- {
 		if rows[i].Device == device && !rows[i].Fix.Nowhere() {
 			return &rows[i].Fix
@@ -95,7 +96,7 @@ func lastOf(rows []store.HistoryRow, device presence.DeviceID) *presence.Fix {
 }
 
 // Repeats implements ports.Phones. A fresh fix costs no query.
-func (t *Trackers) Repeats(ctx context.Context, user presence.UserID, device presence.DeviceID, fix *presence.Fix) (bool, error) {
+func (t *Trackers) Repeats(ctx context.Context, user presence.UserID, device model.DeviceID, fix *model.Fix) (bool, error) {
 	now, stale := presence.Millis(t.now().UnixMilli()), presence.Millis(t.stale.Milliseconds())
 	gap := t.gap()
 	if now-fix.TS < gap {
@@ -121,7 +122,7 @@ func (t *Trackers) Repeats(ctx context.Context, user presence.UserID, device pre
 // DateHeartbeat returns the time up to which a heartbeat may say that the device is still at fix.
 // That is now, unless the fix may be withheld. The first heartbeat after a restriction can be a retry, or precede
 // queued points that are elsewhere, so it is dated within the restriction and reveals nothing.
-func (t *Trackers) DateHeartbeat(ctx context.Context, user presence.UserID, fix *presence.Fix) (presence.Millis, error) {
+func (t *Trackers) DateHeartbeat(ctx context.Context, user presence.UserID, fix *model.Fix) (presence.Millis, error) {
 	now := presence.Millis(t.now().UnixMilli())
 	end, err := t.store.LastRestrictionEnd(ctx, user, now)
 	if err != nil || fix.TS >= end {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/node/routing"
 	"github.com/kith-nearby/kith/presence"
@@ -22,7 +23,7 @@ const maxRecalls = 1 << 14
 // requestRecalls asks each home to replay the trackers of its users. It does not repeat a call that
 // fails: the tracker then counts again from its next report.
 func (c Cluster) requestRecalls(ctx context.Context, homes map[presence.UserID]routing.Home) {
-	view, byNode := c.Others.View(), map[presence.Node][]presence.UserID{}
+	view, byNode := c.Others.View(), map[mesh.Node][]presence.UserID{}
 	for user, home := range homes {
 		if m := view.Process(home.Instance); m == &view.Self {
 			c.queueRecalls([]presence.UserID{user})

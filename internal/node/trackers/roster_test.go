@@ -10,14 +10,14 @@ import (
 
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/domain/trackerhome"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func members(n int) (all []cluster.Member) {
 	for i := range n {
 		name := fmt.Sprintf("n%02d", i)
-		all = append(all, cluster.Member{Life: registry.Life{Instance: presence.Instance{Name: name}, Boot: registry.Boot(name)}, State: registry.Alive})
+		all = append(all, cluster.Member{Life: registry.Life{Instance: model.Instance{Name: name}, Boot: registry.Boot(name)}, State: registry.Alive})
 	}
 	return all
 }

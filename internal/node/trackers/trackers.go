@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/node/holds"
 	"github.com/kith-nearby/kith/internal/node/routing"
@@ -109,7 +110,7 @@ func (t *Trackers) Flush(ctx context.Context) error {
 }
 
 // Note takes what a device has reported over HTTP. Beyond maxTracked it is left out.
-func (t *Trackers) Note(b *presence.Batch) {
+func (t *Trackers) Note(b *model.Batch) {
 	if len(b.Fixes) == 0 {
 		return
 	}
@@ -138,7 +139,7 @@ func (t *Trackers) previous(ctx context.Context, user presence.UserID) (store.Tr
 // restore passes the trackers that are not stale yet to do, in batches.
 func (t *Trackers) restore(ctx context.Context, do func(context.Context, []store.Tracker) error) error {
 	now, stale := presence.Millis(t.now().UnixMilli()), presence.Millis(t.stale.Milliseconds())
-	since := now - max(stale, presence.LongestLasts)
+	since := now - max(stale, model.LongestLasts)
 	for after := presence.UserID(0); ; {
 		all, err := t.store.Trackers(ctx, since, after, trackedBatch)
 		if err != nil || len(all) == 0 {
@@ -154,7 +155,7 @@ func (t *Trackers) restore(ctx context.Context, do func(context.Context, []store
 // isStale reports whether a report is too old to show its user.
 func (t *Trackers) isStale(last store.Tracker) bool {
 	now, stale := presence.Millis(t.now().UnixMilli()), presence.Millis(t.stale.Milliseconds())
-	return now >= presence.StaleAt(last.Heard, stale, presence.Lasts(last.Every))
+	return now >= model.StaleAt(last.Heard, stale, model.Lasts(last.Every))
 }
 
 // Stopped hands users whose actors this node has stopped to RestoreStopped. Calls must not overlap.
@@ -199,7 +200,7 @@ func (t *Trackers) restoreOne(ctx context.Context, last *store.Tracker) error {
 		return err
 	}
 	if fix := lastOf(page.Rows, last.Device); fix != nil {
-		b := &presence.Batch{User: last.User, Device: last.Device, Fixes: []presence.Fix{*fix}, Received: presence.Micros(last.Heard) * 1000, Rests: last.Rests, Every: last.Every}
+		b := &model.Batch{User: last.User, Device: last.Device, Fixes: []model.Fix{*fix}, Received: presence.Micros(last.Heard) * 1000, Rests: last.Rests, Every: last.Every}
 		if home, err := t.homes.claim(ctx, t, last.User); !home {
 			return err
 		}

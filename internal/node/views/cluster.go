@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/node/routing"
@@ -32,13 +34,13 @@ func (v *Views) Join(members *membership.Others, router func() *routing.Router) 
 func (v *Views) Serve(peers *peer.Net) {
 	inspectCall.Handle(peers, v.answer)
 	sidesCall.Handle(peers, v.localSides)
-	linkedCall.Handle(peers, func(ctx context.Context, to presence.Instance) (bool, error) {
+	linkedCall.Handle(peers, func(ctx context.Context, to model.Instance) (bool, error) {
 		return v.others.(cluster).linkedTo(ctx, to), nil
 	})
 }
 
 // Here implements routing.Ports.Here.
-func (v *Views) Here(ctx context.Context, user presence.UserID) (presence.Session, error) {
+func (v *Views) Here(ctx context.Context, user presence.UserID) (model.Session, error) {
 	s, _, err := v.local(ctx, user, actors.Inspect{})
 	return s.Session, err
 }
@@ -55,7 +57,7 @@ func (v *Views) Elsewhere(ctx context.Context, users []presence.UserID) (map[pre
 
 func (c cluster) justLeft(id presence.UserID) bool { return c.router().JustLeft(id) }
 
-func (c cluster) route(home presence.Instance) peer.Route {
+func (c cluster) route(home model.Instance) peer.Route {
 	node, _, _ := c.router().Members.Find(home)
 	return peer.Route{Net: c.peers, Node: node}
 }
@@ -71,7 +73,7 @@ func (c cluster) locate(ctx context.Context, ids []presence.UserID, names []pres
 // askHomes asks each live node that the entries name, once and about its own users only.
 func (c cluster) askHomes(ctx context.Context, ids []presence.UserID, entries []redisbridge.Found, closely bool) (found residentsByID, silent []string) {
 	type home struct {
-		node presence.Node
+		node mesh.Node
 		name string
 	}
 	homes := map[home][]presence.UserID{}

@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/spread"
 	"github.com/kith-nearby/kith/presence"
@@ -93,7 +94,7 @@ func (i Inspector) Look(ctx context.Context, public presence.PublicID) (ports.Us
 }
 
 // friendLooks lists the online friends with their names, sorted by standing.
-func friendLooks(online []user.FriendState, rows []presence.Friendship) []ports.FriendLook {
+func friendLooks(online []user.FriendState, rows []model.Friendship) []ports.FriendLook {
 	named := make(map[presence.UserID]presence.PublicID, len(rows))
 	for _, row := range rows {
 		named[row.Friend] = row.Public

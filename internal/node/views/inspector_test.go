@@ -8,19 +8,20 @@ import (
 
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 func TestFriendLooksAreSortedNamedAndFew(t *testing.T) {
 	var online []user.FriendState
-	var rows []presence.Friendship
+	var rows []model.Friendship
 	for id := presence.UserID(1); id <= 300; id++ {
 		standing := user.StandsFar
 		if id%10 == 0 {
 			standing = user.StandsNear
 		}
 		online = append(online, user.FriendState{User: id, Standing: standing})
-		rows = append(rows, presence.Friendship{Friend: id, Public: presence.PublicID(strings.Repeat("z", int(id%7)) + "u")})
+		rows = append(rows, model.Friendship{Friend: id, Public: presence.PublicID(strings.Repeat("z", int(id%7)) + "u")})
 	}
 	online = append(online, user.FriendState{User: 999, Standing: user.StandsNear}) // no friend any more
 	looks := friendLooks(online, rows)

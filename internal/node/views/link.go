@@ -4,12 +4,13 @@ import (
 	"context"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // linkedCall asks whether the receiver's link to an instance works.
-const linkedCall peer.Call[presence.Instance, bool] = "linked"
+const linkedCall peer.Call[model.Instance, bool] = "linked"
 
 // linkTimeout limits the test of a link. With peer.Timeout, it fits into the time of kith why.
 const linkTimeout = time.Second
@@ -29,7 +30,7 @@ const (
 )
 
 // linkedTo calls the other node, because keepalives take 15 s to reveal a link that loses packets.
-func (c cluster) linkedTo(ctx context.Context, to presence.Instance) bool {
+func (c cluster) linkedTo(ctx context.Context, to model.Instance) bool {
 	m := c.members.View().Of(to)
 	if m == nil || !m.Here() || !c.members.Linked(m) {
 		return false
@@ -41,7 +42,7 @@ func (c cluster) linkedTo(ctx context.Context, to presence.Instance) bool {
 }
 
 // linkBetween has one of two homes test its link to the other.
-func (v *Views) linkBetween(ctx context.Context, a, b presence.Node) link {
+func (v *Views) linkBetween(ctx context.Context, a, b mesh.Node) link {
 	c, clustered := v.others.(cluster)
 	if !clustered || a == b {
 		return link{state: linkWorks}

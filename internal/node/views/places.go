@@ -6,17 +6,18 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/internal/domain/visibility"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Places is what the store knows of the places in which one user sees another, apart from the nearby view.
 type Places interface {
-	ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]presence.Alert, error)
-	LastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis) ([]presence.Sighting, error)
+	ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]model.Alert, error)
+	LastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis) ([]model.Sighting, error)
 	ListRooms(ctx context.Context, by presence.UserID, after presence.RoomID, limit int, now presence.Millis) ([]store.RoomLook, error)
-	SomeRoomMembers(ctx context.Context, key presence.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]presence.RoomMember, error)
-	Curbs(ctx context.Context, key presence.RoomKey, user presence.UserID) ([]presence.Curb, error)
+	SomeRoomMembers(ctx context.Context, key model.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]model.RoomMember, error)
+	Curbs(ctx context.Context, key model.RoomKey, user presence.UserID) ([]model.Curb, error)
 }
 
 // elsewhere lists the other places in which the viewer sees the user, each with its preposition.
@@ -36,13 +37,13 @@ func (e Explainer) elsewhere(ctx context.Context, v, u *party, live bool, now pr
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(alerts, func(a presence.Alert) bool { return a.User == u.User.Public && a.Located }) {
+	if slices.ContainsFunc(alerts, func(a model.Alert) bool { return a.User == u.User.Public && a.Located }) {
 		places = append(places, "in an SOS")
 	}
 	if v.Lists {
 		places = append(places, "in the list of strangers")
 	}
-	rooms, err := e.Places.ListRooms(ctx, v.User.ID, "", 2*presence.MaxRooms, now) // those that the viewer owns, and is in
+	rooms, err := e.Places.ListRooms(ctx, v.User.ID, "", 2*model.MaxRooms, now) // those that the viewer owns, and is in
 	for i := 0; i < len(rooms) && err == nil; i++ {
 		var shown bool
 		if shown, err = e.inRoom(ctx, rooms[i].Key, v, u, now); shown {
@@ -63,17 +64,17 @@ func (e Explainer) amongFarFriends(ctx context.Context, v, u *party, live bool, 
 		return "", nil
 	}
 	last, err := e.Places.LastKnown(ctx, v.User.ID, now-presence.Millis(e.Presence.LastKnown.Milliseconds()), now)
-	if slices.ContainsFunc(last, func(s presence.Sighting) bool { return s.Friend == u.User.ID }) {
+	if slices.ContainsFunc(last, func(s model.Sighting) bool { return s.Friend == u.User.ID }) {
 		return "at a last known position", err
 	}
 	return "", err
 }
 
 // inRoom reports whether a room shows the user's present or stored position to the viewer.
-func (e Explainer) inRoom(ctx context.Context, key presence.RoomKey, v, u *party, now presence.Millis) (bool, error) {
+func (e Explainer) inRoom(ctx context.Context, key model.RoomKey, v, u *party, now presence.Millis) (bool, error) {
 	members, err := e.Places.SomeRoomMembers(ctx, key, []presence.UserID{u.User.ID}, []presence.UserID{v.User.ID}, now)
 	find := func(p *party) int {
-		return slices.IndexFunc(members, func(m presence.RoomMember) bool { return m.User == p.User.ID })
+		return slices.IndexFunc(members, func(m model.RoomMember) bool { return m.User == p.User.ID })
 	}
 	if err != nil || find(v) < 0 || find(u) < 0 {
 		return false, err

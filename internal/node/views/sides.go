@@ -7,6 +7,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
@@ -20,7 +22,7 @@ type side struct {
 	Lists         bool // the other user is in this one's list of strangers
 	Held          bool // see package holds
 
-	home presence.Node // as the node that asks numbers it; 0 = that node
+	home mesh.Node // as the node that asks numbers it; 0 = that node
 }
 
 const sidesCall peer.Call[[2]store.UserRef, [2]side] = "sides"
@@ -35,7 +37,7 @@ func (v *Views) localSides(ctx context.Context, pair [2]store.UserRef) (sides [2
 		if s.Snapshot, _, err = v.local(ctx, u.ID, actors.Inspect{Closely: true}); err != nil {
 			return sides, err
 		}
-		s.Sees = slices.ContainsFunc(s.Near, func(n presence.Near) bool { return n.Position.User == other.Public })
+		s.Sees = slices.ContainsFunc(s.Near, func(n model.Near) bool { return n.Position.User == other.Public })
 		s.Friends = slices.DeleteFunc(s.Friends, func(f user.FriendState) bool { return f.User != other.ID })
 		s.Lists, s.Held = lists(s.Strangers, other.ID), v.Holds.Withholds(u.ID)
 		s.Near, s.Strangers = nil, nil
@@ -43,14 +45,14 @@ func (v *Views) localSides(ctx context.Context, pair [2]store.UserRef) (sides [2
 	return sides, nil
 }
 
-func lists(l *presence.Lookout, other presence.UserID) bool {
+func lists(l *model.Lookout, other presence.UserID) bool {
 	if l == nil {
 		return false
 	}
-	isOther := func(s presence.Stranger) bool { return s.User == other }
+	isOther := func(s model.Stranger) bool { return s.User == other }
 	listed := slices.ContainsFunc(l.Near, isOther)
 	for n, more := 1, l.Pages != nil; more && !listed; n++ {
-		var page []presence.Stranger
+		var page []model.Stranger
 		page, more = l.Pages.Page(n)
 		listed = slices.ContainsFunc(page, isOther)
 	}

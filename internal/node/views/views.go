@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/node/routing"
 	"github.com/kith-nearby/kith/internal/store"
@@ -35,7 +36,7 @@ type inspectRequest struct {
 // no Near and no Strangers: calls that show those are served by the home.
 type resident struct {
 	user.Snapshot
-	Home presence.Instance
+	Home model.Instance
 }
 
 type residentsByID map[presence.UserID]resident
@@ -47,7 +48,7 @@ type Views struct {
 
 	host   *host.Host
 	names  *account.Names
-	node   func() presence.Instance
+	node   func() model.Instance
 	others others
 }
 
@@ -56,13 +57,13 @@ type others interface {
 	justLeft(presence.UserID) bool
 	locate(ctx context.Context, ids []presence.UserID, names []presence.PublicID, closely bool) (residentsByID, []string)
 	remote(ctx context.Context, ids []presence.UserID, closely bool) (residentsByID, []string)
-	route(home presence.Instance) peer.Route
+	route(home model.Instance) peer.Route
 }
 
 type alone struct{}
 
-func (alone) justLeft(presence.UserID) bool      { return false }
-func (alone) route(presence.Instance) peer.Route { return peer.Route{} }
+func (alone) justLeft(presence.UserID) bool   { return false }
+func (alone) route(model.Instance) peer.Route { return peer.Route{} }
 func (alone) remote(context.Context, []presence.UserID, bool) (residentsByID, []string) {
 	return nil, nil
 }
@@ -72,12 +73,12 @@ func (alone) locate(context.Context, []presence.UserID, []presence.PublicID, boo
 }
 
 // New returns the views of a single node.
-func New(h *host.Host, names *account.Names, node func() presence.Instance) *Views {
+func New(h *host.Host, names *account.Names, node func() model.Instance) *Views {
 	return &Views{host: h, names: names, node: node, others: alone{}}
 }
 
 // Nearby returns the user's view. After a change of homes it waits until that is complete.
-func (v *Views) Nearby(ctx context.Context, id presence.UserID) ([]presence.Near, error) {
+func (v *Views) Nearby(ctx context.Context, id presence.UserID) ([]model.Near, error) {
 	for {
 		s, here, err := v.local(ctx, id, actors.Inspect{Shown: true})
 		if !here && err == nil && v.others.justLeft(id) { // the view is not empty, only elsewhere

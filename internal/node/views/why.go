@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/internal/domain/visibility"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -123,8 +124,8 @@ func (e Explainer) read(ctx context.Context, v, u *party) (pair visibility.Pair,
 	}, nil
 }
 
-func (p *party) in(list []presence.Person) bool {
-	return slices.ContainsFunc(list, func(one presence.Person) bool { return one.User == p.User.Public })
+func (p *party) in(list []model.Person) bool {
+	return slices.ContainsFunc(list, func(one model.Person) bool { return one.User == p.User.Public })
 }
 
 // forbidden says why the viewer may not see the user, or returns "".
@@ -134,7 +135,7 @@ func forbidden(pair visibility.Pair, v, u *party, now presence.Millis) (reason, 
 	}
 	why, hiding := pair.Why(now, now), "%s does not share a location with %s"
 	if why == visibility.Visible { // only the actors know which restrictions apply to their positions
-		pair.User.One, pair.Viewer.One = presence.Share{Mode: u.applied()}, presence.Share{Mode: v.applied()}
+		pair.User.One, pair.Viewer.One = model.Share{Mode: u.applied()}, model.Share{Mode: v.applied()}
 		why, hiding = pair.Why(now, now), "the latest position of %s is from a time when it was not shared with %s"
 	}
 	switch why {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -37,7 +38,7 @@ func TestAlerts_AnOldStayKeepsItsWitnesses(t *testing.T) {
 				bob.share(cy.name, presence.Exact, 0, nil)
 				db.skipRevisions(c.after)
 				ann.share(bob.name, presence.Area, 0, nil)
-				w.choose(ann, presence.AlertChoice{Friend: bob.name, Battery: true}) // bob's actor reads its list
+				w.choose(ann, model.AlertChoice{Friend: bob.name, Battery: true}) // bob's actor reads its list
 				ann.fix(0)
 				cy.fix(0)
 

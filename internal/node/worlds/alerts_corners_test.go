@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -70,7 +71,7 @@ func TestAlerts_SinceDoesNotRevealATimeOfHiding(t *testing.T) {
 func TestAlerts_ChangingTheRadiusBringsNobodyNear(t *testing.T) {
 	t.Parallel()
 	w, ann, bob := annAndBob(t)
-	w.choose(ann, presence.AlertChoice{Friend: bob.name, Near: true})
+	w.choose(ann, model.AlertChoice{Friend: bob.name, Near: true})
 	w.stay(ann, 0)
 	w.stay(bob, 3)
 	require.Equal(t, "near true", w.pushedTo(ann))
@@ -119,11 +120,11 @@ func TestAlerts_ALowBatteryIsToldLater(t *testing.T) {
 	for _, how := range []string{"control", "hiding", "offline without far"} {
 		w, ann, bob := annAndBob(t)
 		w.cfg.Far = how != "offline without far"
-		w.choose(ann, presence.AlertChoice{Friend: bob.name, Battery: true})
+		w.choose(ann, model.AlertChoice{Friend: bob.name, Battery: true})
 		level := func(l float32) {
 			w.RunFor(5 * time.Minute)
 			bob.seq++
-			w.report(bob, presence.Fix{At: lastHome, Seq: bob.seq, TS: w.now(), Battery: l})
+			w.report(bob, model.Fix{At: lastHome, Seq: bob.seq, TS: w.now(), Battery: l})
 			w.RunFor(5 * time.Second)
 		}
 		level(0.5)
@@ -149,7 +150,7 @@ func TestAlerts_ACoarseFixFarAwayCancelsAnArrival(t *testing.T) {
 	bob.fix(1.93) // passes by
 	w.RunFor(20 * time.Second)
 	bob.seq++
-	w.report(bob, presence.Fix{At: geo.Offset(lastHome, 12000, 0), Seq: bob.seq, TS: w.now(), Accuracy: 1500, Battery: .5})
+	w.report(bob, model.Fix{At: geo.Offset(lastHome, 12000, 0), Seq: bob.seq, TS: w.now(), Accuracy: 1500, Battery: .5})
 	w.Send(bob.address(), &actors.Rest{Device: "phone", Conn: bob.conn})
 	w.RunFor(time.Minute)
 	assert.Empty(t, w.heard(ann))
@@ -161,10 +162,10 @@ func TestAlerts_ARestDoesNotConfirmARestoredJump(t *testing.T) {
 	ann.fix(0)
 	w.place(bob, "Home", 0)
 	w.stay(bob, 0)
-	jump := presence.Fix{At: bob.fix(900), Seq: bob.seq, TS: w.now()}
+	jump := model.Fix{At: bob.fix(900), Seq: bob.seq, TS: w.now()}
 	w.RunFor(5 * time.Second)
 	w.Crash(bob.address())
-	w.Start(bob.address(), &actors.Claimed{User: bob.name, Resume: &actors.Checkpoint{Fixes: []presence.Fix{jump}, Heard: jump.TS, Until: jump.TS + 600_000}})
+	w.Start(bob.address(), &actors.Claimed{User: bob.name, Resume: &actors.Checkpoint{Fixes: []model.Fix{jump}, Heard: jump.TS, Until: jump.TS + 600_000}})
 	w.RunFor(20 * time.Second)
 	bob.connect()
 	w.Send(bob.address(), &actors.Rest{Device: "phone", Conn: bob.conn})
@@ -183,7 +184,7 @@ func TestAlerts_APendingDepartureRevealsNoHiddenStay(t *testing.T) {
 	w.stay(bob, 2)
 	w.RunFor(time.Minute)
 	bob.seq++
-	w.report(bob, presence.Fix{At: geo.Offset(lastHome, 9000, 0), Seq: bob.seq, TS: w.now(), Accuracy: 1500, Battery: .5})
+	w.report(bob, model.Fix{At: geo.Offset(lastHome, 9000, 0), Seq: bob.seq, TS: w.now(), Accuracy: 1500, Battery: .5})
 	bob.share("", presence.Exact, 0, nil)
 	w.stay(bob, 9)
 	assert.Empty(t, w.heard(ann))
@@ -197,7 +198,7 @@ func TestAlerts_AnSOSIgnoresOlderFixes(t *testing.T) {
 	old, _ := w.Ask(bob.address(), func(ask actors.Ask) actors.Message { return &actors.AskPosition{Ask: ask} }).(actors.OwnPosition)
 	w.sos(bob, true)
 	w.stay(bob, 2)
-	w.done(w.db.Observe(t.Context(), []*presence.Observation{{Kind: presence.SOSAlert, User: bob.id, Fix: old.Fix}}, w.rules()))
+	w.done(w.db.Observe(t.Context(), []*model.Observation{{Kind: model.SOSAlert, User: bob.id, Fix: old.Fix}}, w.rules()))
 	a, _ := w.db.ActiveSOS(t.Context(), ann.id, w.now())
 	assert.InDelta(t, 2000, geo.Distance(lastHome, a[0].At), 10)
 }
@@ -206,7 +207,7 @@ func TestAlerts_AnSOSIgnoresOlderFixes(t *testing.T) {
 func TestAlerts_AnOutageIsNoSilentPhone(t *testing.T) {
 	t.Parallel()
 	w, ann, bob := annAndBob(t)
-	w.choose(ann, presence.AlertChoice{Friend: bob.name, Silent: true})
+	w.choose(ann, model.AlertChoice{Friend: bob.name, Silent: true})
 	w.stay(bob, 0)
 	_, err := w.accounts.CheckSilences(t.Context(), w.db)
 	require.NoError(t, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/alerts"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
@@ -32,13 +33,13 @@ type alertWorld struct {
 	*lastWorld
 	db     alertDB
 	log    store.LogPosition
-	frames map[presence.UserID][]presence.Alert
+	frames map[presence.UserID][]model.Alert
 	calls  int  // for alerts, by actors
 	lose   bool // observations do not reach the store
 }
 
 func newAlertWorld(t *testing.T, db lastDB, seed uint64, people int) *alertWorld {
-	w := &alertWorld{lastWorld: newLastWorld(t, db, seed, people), db: db.(alertDB), frames: map[presence.UserID][]presence.Alert{}}
+	w := &alertWorld{lastWorld: newLastWorld(t, db, seed, people), db: db.(alertDB), frames: map[presence.UserID][]model.Alert{}}
 	w.cfg.LastKnown, w.cfg.MaxSpeed, w.cfg.Notifies, w.accounts.Mutual, w.Watch = 0, 100, true, true, w.watch
 	w.cfg.Dwell = 30 * time.Second
 	w.accounts.InspectAll = func(_ context.Context, ids []presence.UserID) (map[presence.UserID]user.Snapshot, []string, error) {
@@ -72,9 +73,9 @@ func (w *alertWorld) rules() store.AlertRules {
 
 func (w *alertWorld) watch(from actors.Address, e *actors.Effect) {
 	switch request := e.Value.(type) {
-	case *presence.Observation:
+	case *model.Observation:
 		if w.calls++; !w.lose {
-			require.NoError(w.t, w.db.Observe(w.t.Context(), []*presence.Observation{request}, w.rules()))
+			require.NoError(w.t, w.db.Observe(w.t.Context(), []*model.Observation{request}, w.rules()))
 			w.After(0, w.follow)
 		}
 	case actors.ReadWatchlist:
@@ -83,7 +84,7 @@ func (w *alertWorld) watch(from actors.Address, e *actors.Effect) {
 		life := w.Life(from)
 		w.After(0, func() { w.Answer(from, life, &actors.Result{Request: request, Value: list, Err: err}) })
 	}
-	if e.Kind == actors.Notify && e.Notice.Kind == presence.Alerted {
+	if e.Kind == actors.Notify && e.Notice.Kind == model.Alerted {
 		w.frames[presence.UserID(from.ID)] = append(w.frames[presence.UserID(from.ID)], *e.Notice.Alert)
 	}
 }
@@ -114,31 +115,31 @@ func (w *alertWorld) done(err error) {
 	w.RunFor(0)
 }
 
-func (w *alertWorld) put(u *lastUser, g presence.Geofence) {
-	_, _, err := w.db.PutGeofence(w.t.Context(), u.id, g, &presence.Fence{}, w.now())
+func (w *alertWorld) put(u *lastUser, g model.Geofence) {
+	_, _, err := w.db.PutGeofence(w.t.Context(), u.id, g, &model.Fence{}, w.now())
 	w.done(err)
 }
 
 func (w *alertWorld) place(u *lastUser, name string, km float64) {
-	w.put(u, presence.Geofence{ID: presence.PlaceID(name), Name: name, At: geo.Offset(lastHome, 1000*km, 0), Radius: 100})
+	w.put(u, model.Geofence{ID: model.PlaceID(name), Name: name, At: geo.Offset(lastHome, 1000*km, 0), Radius: 100})
 }
 
-func (w *alertWorld) choose(u *lastUser, c presence.AlertChoice) {
+func (w *alertWorld) choose(u *lastUser, c model.AlertChoice) {
 	w.done(w.db.Choose(w.t.Context(), u.id, c))
 }
 
 func (w *alertWorld) sos(u *lastUser, on bool) int {
 	p, _ := w.Ask(u.address(), func(ask actors.Ask) actors.Message { return &actors.AskPosition{Ask: ask} }).(actors.OwnPosition)
-	friends, err := w.db.SetSOS(w.t.Context(), &presence.Observation{User: u.id, On: on, Fix: p.Fix, Cell: p.Cell}, w.rules())
+	friends, err := w.db.SetSOS(w.t.Context(), &model.Observation{User: u.id, On: on, Fix: p.Fix, Cell: p.Cell}, w.rules())
 	w.done(err)
 	return friends
 }
 
-func (w *alertWorld) report(u *lastUser, fix presence.Fix) {
+func (w *alertWorld) report(u *lastUser, fix model.Fix) {
 	if u.conn == 0 {
 		u.connect()
 	}
-	w.Send(u.address(), user.NewReport(&presence.Batch{User: u.id, Device: "phone", Conn: u.conn, Fixes: []presence.Fix{fix}}))
+	w.Send(u.address(), user.NewReport(&model.Batch{User: u.id, Device: "phone", Conn: u.conn, Fixes: []model.Fix{fix}}))
 	w.RunFor(0)
 }
 
@@ -152,7 +153,7 @@ func (w *alertWorld) stay(u *lastUser, km float64) {
 	w.RunFor(time.Second)
 }
 
-func describeAlerts(all []presence.Alert) string {
+func describeAlerts(all []model.Alert) string {
 	var lines []string
 	for _, a := range all {
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s %t %s", a.Kind, a.On, a.Name)))
@@ -178,8 +179,8 @@ func (w *alertWorld) visits(viewer presence.UserID) ([]store.Visit, error) {
 }
 
 // pushed empties the push queues, and returns their alerts by receiver.
-func (w *alertWorld) pushed() map[presence.UserID][]presence.Alert {
-	all := map[presence.UserID][]presence.Alert{}
+func (w *alertWorld) pushed() map[presence.UserID][]model.Alert {
+	all := map[presence.UserID][]model.Alert{}
 	for _, sos := range []bool{false, true} {
 		for more := true; more; {
 			by := store.PushSender{Sender: 1, SOS: sos}
@@ -208,7 +209,7 @@ func TestAlerts_OnlyWitnessesLearnOfPlaces(t *testing.T) {
 			friends := map[string]*lastUser{}
 			for i, name := range names {
 				friends[name] = w.people[i+1]
-				w.choose(friends[name], presence.AlertChoice{Friend: bob.name, Places: true, Battery: true})
+				w.choose(friends[name], model.AlertChoice{Friend: bob.name, Places: true, Battery: true})
 				friends[name].fix(map[string]float64{"distant": 30}[name])
 			}
 			w.place(bob, "School", 2)
@@ -227,7 +228,7 @@ func TestAlerts_OnlyWitnessesLearnOfPlaces(t *testing.T) {
 				require.Equal(t, name == "exact" || far && name == "distant", told, name)
 			}
 			w.stay(bob, 0)
-			w.report(bob, presence.Fix{At: lastHome, Seq: 100, TS: w.now(), Battery: 0.1})
+			w.report(bob, model.Fix{At: lastHome, Seq: 100, TS: w.now(), Battery: 0.1})
 			pushed := w.pushed()
 			for name, u := range friends {
 				want, battery := "", ""
@@ -239,7 +240,7 @@ func TestAlerts_OnlyWitnessesLearnOfPlaces(t *testing.T) {
 				for _, want := range []string{want, ""} { // each device gets them once
 					crossings, err := w.db.TakeCrossings(t.Context(), u.id, "phone", 0)
 					require.NoError(t, err)
-					var all []presence.Alert
+					var all []model.Alert
 					for _, c := range crossings {
 						all = append(all, c.Alert)
 					}
@@ -317,11 +318,11 @@ func TestAlerts_ARestoredPositionCausesNoEvent(t *testing.T) {
 	ann.fix(0)
 	w.place(bob, "Abroad", 900)
 	w.stay(bob, 0)
-	jump := presence.Fix{At: bob.fix(900), Seq: bob.seq, TS: w.now()}
+	jump := model.Fix{At: bob.fix(900), Seq: bob.seq, TS: w.now()}
 	w.RunFor(5 * time.Second)
 	for _, restore := range []actors.Message{
-		&actors.Claimed{User: bob.name, Resume: &actors.Checkpoint{Fixes: []presence.Fix{jump}, Heard: jump.TS, Until: jump.TS + 600_000}},
-		&actors.Report{Heard: jump.TS, Batch: &presence.Batch{User: bob.id, Device: "phone", Fixes: []presence.Fix{jump}}},
+		&actors.Claimed{User: bob.name, Resume: &actors.Checkpoint{Fixes: []model.Fix{jump}, Heard: jump.TS, Until: jump.TS + 600_000}},
+		&actors.Report{Heard: jump.TS, Batch: &model.Batch{User: bob.id, Device: "phone", Fixes: []model.Fix{jump}}},
 	} {
 		w.Crash(bob.address())
 		w.Start(bob.address(), restore)
@@ -367,7 +368,7 @@ func TestAlerts_NearAndBatteryAreToldOnce(t *testing.T) {
 	onBothStores(t, func(t *testing.T, db lastDB) {
 		w := newAlertWorld(t, db, 1, 2)
 		ann, bob := w.people[0], w.people[1]
-		w.choose(ann, presence.AlertChoice{Friend: bob.name, Near: true, Battery: true})
+		w.choose(ann, model.AlertChoice{Friend: bob.name, Near: true, Battery: true})
 		visit := func(km float64) string {
 			w.stay(ann, 0)
 			w.stay(bob, km)
@@ -394,7 +395,7 @@ func TestAlerts_NearAndBatteryAreToldOnce(t *testing.T) {
 			for _, level := range all {
 				w.RunFor(time.Second)
 				bob.seq++
-				w.report(bob, presence.Fix{At: geo.Offset(lastHome, 1000, 0), Seq: bob.seq, TS: w.now(), Battery: level})
+				w.report(bob, model.Fix{At: geo.Offset(lastHome, 1000, 0), Seq: bob.seq, TS: w.now(), Battery: level})
 			}
 			w.RunFor(time.Second)
 			return w.pushedTo(ann)
@@ -417,8 +418,8 @@ func TestAlerts_Attack_SilenceDoesNotRevealHiding(t *testing.T) {
 			w := newAlertWorld(t, db, seed, 2)
 			ann, bob := w.people[0], w.people[1]
 			bob.share(ann.name, mode, 0, nil)
-			w.choose(ann, presence.AlertChoice{Friend: bob.name, Silent: true})
-			defer w.choose(ann, presence.AlertChoice{Friend: bob.name}) // the store is shared
+			w.choose(ann, model.AlertChoice{Friend: bob.name, Silent: true})
+			defer w.choose(ann, model.AlertChoice{Friend: bob.name}) // the store is shared
 			for minute := range 100 {
 				if minute <= 23 || how != "dies" {
 					bob.fix(0)
@@ -497,7 +498,7 @@ func TestAlerts_SOSFollowsTheShares(t *testing.T) {
 		w.RunFor(time.Second)
 		require.Equal(t, 2, w.sos(bob, true))
 		require.Equal(t, 2, w.sos(bob, true))
-		active := func(u *lastUser) []presence.Alert {
+		active := func(u *lastUser) []model.Alert {
 			all, err := w.db.ActiveSOS(t.Context(), u.id, w.now())
 			require.NoError(t, err)
 			return all
@@ -555,16 +556,16 @@ func TestAlerts_PlacesAreLimitedEditedAndErased(t *testing.T) {
 		w, ctx := newAlertWorld(t, db, 1, 2), t.Context()
 		ann, bob := w.people[0], w.people[1]
 		ann.fix(0)
-		w.choose(ann, presence.AlertChoice{Friend: bob.name, Places: true})
-		w.choose(bob, presence.AlertChoice{Friend: ann.name, Near: true})
-		for i := range presence.MaxGeofences {
+		w.choose(ann, model.AlertChoice{Friend: bob.name, Places: true})
+		w.choose(bob, model.AlertChoice{Friend: ann.name, Near: true})
+		for i := range model.MaxGeofences {
 			w.place(bob, fmt.Sprint("p", i), float64(i+1))
 		}
-		_, _, err := w.db.PutGeofence(ctx, bob.id, presence.Geofence{ID: "more"}, &presence.Fence{}, w.now())
+		_, _, err := w.db.PutGeofence(ctx, bob.id, model.Geofence{ID: "more"}, &model.Fence{}, w.now())
 		require.ErrorIs(t, err, store.ErrTooMany)
 		w.stay(bob, 0)
 		w.stay(bob, 1)
-		w.put(bob, presence.Geofence{ID: "p0", Name: "Renamed", At: geo.Offset(lastHome, 1000, 0), Radius: 100})
+		w.put(bob, model.Geofence{ID: "p0", Name: "Renamed", At: geo.Offset(lastHome, 1000, 0), Radius: 100})
 		w.RunFor(time.Minute)
 		w.stay(bob, 2)
 		require.Equal(t, "place true p0, place false Renamed, place true p1", w.heard(ann))

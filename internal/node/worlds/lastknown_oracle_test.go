@@ -15,13 +15,14 @@ import (
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // lastOracle knows, for each user and viewer, what the viewer has been allowed to see.
 type lastOracle struct {
 	*lastWorld
-	shares  map[[2]*lastUser]presence.Share // the viewer is nil for everyone
+	shares  map[[2]*lastUser]model.Share // the viewer is nil for everyone
 	apart   map[[2]*lastUser]bool
 	reports map[*lastUser]*lastReport // of the present session
 	views   map[[2]*lastUser]*lastView
@@ -55,7 +56,7 @@ func TestLastKnown_EqualsTheOracleInRandomWorlds(t *testing.T) {
 		for seed := range seeds {
 			o := lastOracle{
 				newLastWorld(t, db, seed, 3),
-				map[[2]*lastUser]presence.Share{},
+				map[[2]*lastUser]model.Share{},
 				map[[2]*lastUser]bool{},
 				map[*lastUser]*lastReport{},
 				map[[2]*lastUser]*lastView{},
@@ -93,7 +94,7 @@ func (o *lastOracle) happen(u *lastUser, step int) {
 		}
 	case n < 35 && !o.apart[[2]*lastUser{u, other}]:
 		modes := []presence.Mode{presence.Exact, presence.Exact, presence.Exact, presence.Area, presence.None}
-		s, key, name := presence.Share{Mode: modes[o.Rand.IntN(5)]}, [2]*lastUser{u, other}, other.name
+		s, key, name := model.Share{Mode: modes[o.Rand.IntN(5)]}, [2]*lastUser{u, other}, other.name
 		if o.Rand.IntN(4) == 0 {
 			s.Until, s.Then = o.now()+presence.Millis(1000*o.Rand.IntN(200)+500), modes[o.Rand.IntN(5)]
 		}
@@ -127,7 +128,7 @@ func (o *lastOracle) happen(u *lastUser, step int) {
 }
 
 func (o *lastOracle) mode(u, viewer *lastUser) presence.Mode {
-	return presence.Tighter(o.shares[[2]*lastUser{u, nil}].At(o.now()), o.shares[[2]*lastUser{u, viewer}].At(o.now()))
+	return model.Tighter(o.shares[[2]*lastUser{u, nil}].At(o.now()), o.shares[[2]*lastUser{u, viewer}].At(o.now()))
 }
 
 // pass lets time pass in steps of half a second, the grid on which everything happens.
@@ -153,7 +154,7 @@ func (o *lastOracle) observe() {
 				o.curbed[key] = now
 			}
 			// A device that reports seldom stays live for up to an hour, and an area for a tick longer.
-			if r != nil && viewer != u && !o.apart[key] && mode != presence.None && now < r.ts+presence.LongestLasts+2*presence.AreaTick {
+			if r != nil && viewer != u && !o.apart[key] && mode != presence.None && now < r.ts+model.LongestLasts+2*presence.AreaTick {
 				if v == nil {
 					v = &lastView{exact: map[geo.Point]bool{}}
 					o.views[key] = v

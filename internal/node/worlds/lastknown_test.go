@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/lastknown"
 	"github.com/kith-nearby/kith/internal/node/loader"
 	"github.com/kith-nearby/kith/internal/store"
@@ -77,9 +78,9 @@ type lastWorld struct {
 	cfg      user.Config
 	accounts *account.Accounts
 	people   []*lastUser
-	conns    presence.ConnID
+	conns    model.ConnID
 
-	saved        []*presence.LastKnown
+	saved        []*model.LastKnown
 	reads, sends int
 }
 
@@ -87,9 +88,9 @@ type lastUser struct {
 	w      *lastWorld
 	id     presence.UserID
 	name   presence.PublicID
-	conn   presence.ConnID // 0 = none
+	conn   model.ConnID // 0 = none
 	seq    uint64
-	screen map[presence.PublicID]presence.Near // the far list
+	screen map[presence.PublicID]model.Near // the far list
 	frames []string
 }
 
@@ -100,7 +101,7 @@ func newLastWorld(t *testing.T, db lastDB, seed uint64, people int) *lastWorld {
 	w.cfg.Far, w.cfg.LastKnown, w.cfg.MaxSpeed = true, 2*time.Hour, 0
 	w.Loader, w.Watch, w.age = w, w.watch, revtest.Begin(seed, db.skipRevisions)
 	w.Factory = func(to actors.Address, now time.Time) actors.Core {
-		return user.New(&w.cfg, presence.UserID(to.ID), presence.Session(now.UnixMicro()))
+		return user.New(&w.cfg, presence.UserID(to.ID), model.Session(now.UnixMicro()))
 	}
 	w.accounts = &account.Accounts{
 		Store: db, Tell: w.Send, TellRooms: func(actors.Message) {}, Now: func() time.Time { return w.Now },
@@ -132,9 +133,9 @@ func (w *lastWorld) LoadFriend(id, friend presence.UserID) *actors.FriendLoaded 
 
 func (w *lastWorld) watch(from actors.Address, e *actors.Effect) {
 	switch request := e.Value.(type) {
-	case *presence.LastKnown:
+	case *model.LastKnown:
 		w.saved = append(w.saved, request)
-		require.NoError(w.t, w.db.SaveLastKnown(w.t.Context(), []*presence.LastKnown{request}))
+		require.NoError(w.t, w.db.SaveLastKnown(w.t.Context(), []*model.LastKnown{request}))
 	case *actors.ReadLastKnown:
 		w.reads++
 		all, err := w.db.LastKnownOrWithheld(w.t.Context(), request.Viewer, request.Since, w.now())
@@ -152,10 +153,10 @@ func (w *lastWorld) watch(from actors.Address, e *actors.Effect) {
 	}
 }
 
-func (u *lastUser) apply(c *presence.Change) {
+func (u *lastUser) apply(c *model.Change) {
 	u.frames = append(u.frames, u.w.Now.Format("15:04:05.000 ")+string(wire.AppendFar(nil, c.Full, c.Near, c.Gone)))
 	if c.Full {
-		u.screen = map[presence.PublicID]presence.Near{}
+		u.screen = map[presence.PublicID]model.Near{}
 	}
 	for _, n := range c.Near {
 		_, had := u.screen[n.Position.User]
@@ -189,8 +190,8 @@ func (u *lastUser) fixAt(km float64, speed float32) geo.Point {
 		u.connect()
 	}
 	u.seq++
-	fix := presence.Fix{At: geo.Offset(lastHome, 1000*km, 0), Seq: u.seq, TS: u.w.now(), Accuracy: 12.3, Speed: speed, Heading: presence.Unset(), Battery: 0.59}
-	u.w.Send(u.address(), user.NewReport(&presence.Batch{User: u.id, Device: "phone", Conn: u.conn, Fixes: []presence.Fix{fix}}))
+	fix := model.Fix{At: geo.Offset(lastHome, 1000*km, 0), Seq: u.seq, TS: u.w.now(), Accuracy: 12.3, Speed: speed, Heading: presence.Unset(), Battery: 0.59}
+	u.w.Send(u.address(), user.NewReport(&model.Batch{User: u.id, Device: "phone", Conn: u.conn, Fixes: []model.Fix{fix}}))
 	u.w.RunFor(0)
 	return fix.At
 }
@@ -323,7 +324,7 @@ func TestLastKnown_AnUnannouncedFriendGetsNothingFromBefore(t *testing.T) {
 	ann.fix(0)
 	ann.look(true)
 	w.RunFor(time.Minute)
-	require.Equal(t, map[presence.PublicID]presence.Near{}, ann.screen)
+	require.Equal(t, map[presence.PublicID]model.Near{}, ann.screen)
 }
 
 func TestLastKnown_NeverBecomesFinerAgain(t *testing.T) {
@@ -365,7 +366,7 @@ func TestLastKnown_ExpiryDeletesWithoutRevealing(t *testing.T) {
 	onBothStores(t, func(t *testing.T, db lastDB) {
 		w := newLastWorld(t, db, 1, 3)
 		ann, bob, cy := w.people[0], w.people[1], w.people[2]
-		stored := func(viewer *lastUser) []presence.Sighting {
+		stored := func(viewer *lastUser) []model.Sighting {
 			all, err := db.LastKnown(t.Context(), viewer.id, 0, w.now())
 			require.NoError(t, err)
 			return all

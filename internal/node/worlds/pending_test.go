@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -24,10 +25,10 @@ func TestAlerts_TheStoreEndsTheWaitsOfAnOfflineUser(t *testing.T) {
 				w.done(err)
 				return n
 			}
-			w.choose(near, presence.AlertChoice{Friend: bob.name, Places: true})
+			w.choose(near, model.AlertChoice{Friend: bob.name, Places: true})
 			w.place(bob, "Home", 0)
 			w.place(bob, "School", 1)
-			w.put(bob, presence.Geofence{ID: "Campus", Name: "Campus", At: geo.Offset(lastHome, 1000, 0), Radius: 300})
+			w.put(bob, model.Geofence{ID: "Campus", Name: "Campus", At: geo.Offset(lastHome, 1000, 0), Radius: 300})
 			bob.share(shownLater.name, presence.None, 0, nil)
 			near.fix(0)
 			distant.fix(30)
@@ -59,14 +60,14 @@ func TestAlerts_AnOutdatedPendingCrossingIsDropped(t *testing.T) {
 		bob := w.people[0]
 		w.place(bob, "Home", 0)
 		bob.fix(0)
-		stored := func() presence.Fence {
+		stored := func() model.Fence {
 			list, err := w.db.Watchlist(t.Context(), bob.id)
 			require.NoError(t, err)
 			return list.Fences[0]
 		}
 		f := stored()
-		w.done(w.db.Observe(t.Context(), []*presence.Observation{
-			{Kind: presence.PlaceAlert, User: bob.id, Place: f.ID, Rev: f.Rev, On: true, TS: f.TS, Stays: true, Pending: f.TS, Due: f.TS},
+		w.done(w.db.Observe(t.Context(), []*model.Observation{
+			{Kind: model.PlaceAlert, User: bob.id, Place: f.ID, Rev: f.Rev, On: true, TS: f.TS, Stays: true, Pending: f.TS, Due: f.TS},
 		}, w.rules()))
 		require.Equal(t, []presence.Millis{0, f.TS}, []presence.Millis{stored().Pending, stored().Due})
 		n, err := w.db.ConfirmCrossings(t.Context(), w.now(), w.rules())

@@ -24,6 +24,8 @@ import (
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/loader"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/registry/registrytest"
@@ -49,8 +51,8 @@ type hall struct {
 	running map[actors.Address]bool
 	ids     []presence.RoomID
 	people  []*visitor
-	conns   map[presence.ConnID]*sitter
-	last    presence.ConnID
+	conns   map[model.ConnID]*sitter
+	last    model.ConnID
 	asks    actors.Ask
 	said    map[actors.Ask]*saying
 	log     map[string]string       // what was written under a number, by room and number
@@ -74,7 +76,7 @@ type visitor struct {
 // sitter is one client.
 type sitter struct {
 	who   *visitor
-	conn  presence.ConnID // 0 = it has none
+	conn  model.ConnID // 0 = it has none
 	views map[presence.RoomID]*view
 }
 
@@ -97,7 +99,7 @@ func newHall(t testing.TB, db *sqlite.DB, seed uint64) *hall {
 	h := &hall{
 		t: t, seed: seed, db: db, World: actorstest.NewWorld(seed, time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC).Add(time.Duration(seed%100_000)*time.Hour)),
 		users: user.Default(), room: room.Default(), cfg: registry.Default(), running: map[actors.Address]bool{},
-		conns: map[presence.ConnID]*sitter{}, said: map[actors.Ask]*saying{}, log: map[string]string{}, done: map[string]int{},
+		conns: map[model.ConnID]*sitter{}, said: map[actors.Ask]*saying{}, log: map[string]string{}, done: map[string]int{},
 		made: map[presence.RoomID]int{},
 	}
 	h.users.Grace, h.users.MaxSpeed = grace, 0
@@ -120,7 +122,7 @@ func newHall(t testing.TB, db *sqlite.DB, seed uint64) *hall {
 	}
 	direct := func(context.Context) error { return nil } // this world has no queue and no change log
 	wishes := loader.Counsel{Store: db, Now: now, Flush: direct, Sync: direct}
-	h.Consult = func(key presence.RoomKey, w *actors.RoomWish) *actors.Consulted {
+	h.Consult = func(key model.RoomKey, w *actors.RoomWish) *actors.Consulted {
 		if h.Rand.IntN(40) == 0 {
 			return &actors.Consulted{Wish: w, Err: store.ErrUnavailable}
 		}
@@ -164,10 +166,10 @@ func (h *hall) make(to actors.Address, now time.Time) actors.Core {
 	h.running[to] = true
 	switch to.Kind {
 	case actors.RoomKind:
-		return room.New(&h.room, presence.RoomKey(to.ID))
+		return room.New(&h.room, model.RoomKey(to.ID))
 	case actors.LedgerKind:
 		if h.lossy {
-			return ledger.NewShared(&h.cfg, func(presence.Instance) (presence.Node, bool) { return 0, false })
+			return ledger.NewShared(&h.cfg, func(model.Instance) (mesh.Node, bool) { return 0, false })
 		}
 		return ledger.New(&h.cfg)
 	case actors.InstanceKind:
@@ -177,7 +179,7 @@ func (h *hall) make(to actors.Address, now time.Time) actors.Core {
 		c.Config = h.cfg
 		return reaper.New(&c, rand.New(rand.NewPCG(h.Rand.Uint64(), 2)))
 	}
-	return user.New(&h.users, presence.UserID(to.ID), presence.Session(now.UnixMicro()))
+	return user.New(&h.users, presence.UserID(to.ID), model.Session(now.UnixMicro()))
 }
 
 // boot starts the actors of a node, and has the visits of the one before end.
@@ -223,7 +225,7 @@ func (h *hall) watch(from actors.Address, e *actors.Effect) {
 	switch e.Kind {
 	case actors.Tell:
 		if s := h.conns[e.Conn]; s != nil {
-			h.hear(s, e.Value.(*presence.RoomNews))
+			h.hear(s, e.Value.(*model.RoomNews))
 		}
 	case actors.Close:
 		if s := h.conns[e.Conn]; s != nil {
@@ -256,9 +258,9 @@ func (h *hall) written(room presence.RoomID, n uint64, by presence.PublicID, tex
 
 // hear applies news by the rules of the protocol. Clients do not ask for the state after a
 // gap: the actors must repair it.
-func (h *hall) hear(s *sitter, n *presence.RoomNews) {
+func (h *hall) hear(s *sitter, n *model.RoomNews) {
 	r := s.views[n.Room]
-	if n.Event == presence.RoomState {
+	if n.Event == model.RoomState {
 		r = &view{v: n.V, n: n.State.N, peers: map[presence.PublicID]geo.Point{}, texts: map[presence.PublicID]int{}}
 		for _, p := range n.State.Peers {
 			r.peers[p.User] = placeOf(p.Position)
@@ -270,19 +272,19 @@ func (h *hall) hear(s *sitter, n *presence.RoomNews) {
 		return
 	}
 	if r == nil {
-		require.NotEqual(h.t, presence.PeerCame, n.Event, "seed %d: %s hears of %s before its state", h.seed, s.who.public, n.Room)
+		require.NotEqual(h.t, model.PeerCame, n.Event, "seed %d: %s hears of %s before its state", h.seed, s.who.public, n.Room)
 		return
 	}
 	if n.V != 0 {
 		// In a World, a state that is in transit survives a restart, and the next tenure then replaces it.
-		restarted := n.Event == presence.RoomMoved && n.V > r.v && h.done["restart"] > 0
+		restarted := n.Event == model.RoomMoved && n.V > r.v && h.done["restart"] > 0
 		require.True(h.t, restarted || h.follows(r.v, n.V), "seed %d: %s has a gap in v of %s: %v", h.seed, s.who.public, n.Room, n)
 		r.v = n.V
 	}
 	switch n.Event {
-	case presence.PeerCame:
+	case model.PeerCame:
 		r.peers[n.Peer.User] = placeOf(n.Peer.Position)
-	case presence.PeerLeft:
+	case model.PeerLeft:
 		if n.Why == presence.WhyOffline {
 			h.wasAway(n.User)
 		}
@@ -290,18 +292,18 @@ func (h *hall) hear(s *sitter, n *presence.RoomNews) {
 			delete(s.views, n.Room)
 		}
 		delete(r.peers, n.User)
-	case presence.PeersMoved:
+	case model.PeersMoved:
 		for _, p := range n.Positions {
 			if !h.lossy {
 				require.Contains(h.t, r.peers, p.User)
 			}
 			r.peers[p.User] = placeOf(p.Position)
 		}
-	case presence.RoomSaid:
+	case model.RoomSaid:
 		require.True(h.t, h.follows(r.n, n.Message.N), "seed %d: %s has a gap in n of %s", h.seed, s.who.public, n.Room)
 		r.n = n.Message.N
 		h.read(r, n.Room, n.Message)
-	case presence.RoomClosed:
+	case model.RoomClosed:
 		delete(s.views, n.Room)
 		if s.who.token != "" {
 			h.After(0, func() { h.hangUp(s) }) // as the gateway does
@@ -363,7 +365,7 @@ func (h *hall) connect(s *sitter) {
 	h.last++
 	s.conn, s.views = h.last, map[presence.RoomID]*view{}
 	h.conns[s.conn] = s
-	h.Start(actors.User(p.id), &actors.Attach{Conn: s.conn, Device: presence.DeviceID(fmt.Sprint(slices.Index(p.devices, s)))})
+	h.Start(actors.User(p.id), &actors.Attach{Conn: s.conn, Device: model.DeviceID(fmt.Sprint(slices.Index(p.devices, s)))})
 	require.NoError(h.t, h.rooms.Attached(h.t.Context(), p.id, s.conn))
 }
 
@@ -457,8 +459,8 @@ func (h *hall) act() {
 		h.say(p, h.where(s, true))
 	case k < 80:
 		at := geo.Point{Lat: int32(h.Rand.IntN(1_000_000)), Lng: int32(p.id % 1000)}
-		h.Start(actors.User(p.id), user.NewReport(&presence.Batch{
-			User: p.id, Device: "0", Fixes: []presence.Fix{{At: at, TS: h.millis()}}, Conn: s.conn, Received: presence.Micros(h.Now.UnixMicro()),
+		h.Start(actors.User(p.id), user.NewReport(&model.Batch{
+			User: p.id, Device: "0", Fixes: []model.Fix{{At: at, TS: h.millis()}}, Conn: s.conn, Received: presence.Micros(h.Now.UnixMicro()),
 		}))
 	case k < 95:
 		h.hangUp(s)

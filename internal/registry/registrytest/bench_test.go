@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -13,7 +14,7 @@ func BenchmarkRedis(b *testing.B) {
 	r := NewRedis(registry.Default())
 	var lives []registry.Life
 	for i := range 7 {
-		life := registry.Life{Instance: presence.Instance{Name: fmt.Sprintf("n%d", i)}, Boot: "b"}
+		life := registry.Life{Instance: model.Instance{Name: fmt.Sprintf("n%d", i)}, Boot: "b"}
 		life.Epoch = r.Do(registry.Register{Name: life.Name, Boot: life.Boot}).(registry.Done).Epoch
 		lives = append(lives, life)
 		for j := range 2 {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -36,15 +37,15 @@ func Differ(t *testing.T, open func(t *testing.T, cfg registry.Config) Subject) 
 // side is one of the two, with the lives that it has registered.
 type side struct {
 	*fixture
-	lives   []registry.Life           // by number, the same on both sides
-	numbers map[presence.Instance]int // which life that is
-	latest  map[string]uint64         // epoch of a name, over all data that was lost
-	tenures []uint64                  // epochs of rooms, in the order in which they were given
-	now     presence.Millis           // of the last reply that told it
+	lives   []registry.Life        // by number, the same on both sides
+	numbers map[model.Instance]int // which life that is
+	latest  map[string]uint64      // epoch of a name, over all data that was lost
+	tenures []uint64               // epochs of rooms, in the order in which they were given
+	now     presence.Millis        // of the last reply that told it
 }
 
 func newSide(t *rapid.T, s Subject) *side {
-	return &side{fixture: &fixture{Subject: s, t: t}, numbers: map[presence.Instance]int{}, latest: map[string]uint64{}}
+	return &side{fixture: &fixture{Subject: s, t: t}, numbers: map[model.Instance]int{}, latest: map[string]uint64{}}
 }
 
 // pair is both sides, and what is drawn for both.
@@ -72,12 +73,12 @@ func (p *pair) room() presence.RoomID {
 	return presence.RoomID(fmt.Sprintf("r%d", p.draw(2, "room")))
 }
 
-func (p *pair) peer() presence.PeerID {
-	return presence.PeerID(fmt.Sprintf("p%d", p.draw(4, "peer")))
+func (p *pair) peer() model.PeerID {
+	return model.PeerID(fmt.Sprintf("p%d", p.draw(4, "peer")))
 }
 
-func (p *pair) guest() presence.GuestID {
-	return presence.GuestID(fmt.Sprintf("g%d", p.draw(3, "guest")))
+func (p *pair) guest() model.GuestID {
+	return model.GuestID(fmt.Sprintf("g%d", p.draw(3, "guest")))
 }
 
 // limit is an age that is never reached, or always.
@@ -101,9 +102,9 @@ func (p *pair) life() func(s *side) registry.Life {
 }
 
 // dead draws one that was registered, often one that has a tombstone.
-func (p *pair) dead() func(s *side) presence.Instance {
+func (p *pair) dead() func(s *side) model.Instance {
 	i := p.number(3, func(r *Redis, life registry.Life) bool { return r.tombs.has(life.Instance) })
-	return func(s *side) presence.Instance { return s.lives[i].Instance }
+	return func(s *side) model.Instance { return s.lives[i].Instance }
 }
 
 // number draws a life, once in n any, else one that is good in the model.
@@ -111,7 +112,7 @@ func (p *pair) number(n int, good func(*Redis, registry.Life) bool) int {
 	m := p.sides[0]
 	var all []int
 	for i, life := range m.lives {
-		if good(m.Subject.(*model).Redis, life) {
+		if good(m.Subject.(*inMemory).Redis, life) {
 			all = append(all, i)
 		}
 	}
@@ -180,7 +181,7 @@ func (s *side) learn(c registry.Command, reply registry.Reply) {
 	}
 	s.now = d.Now
 	if c, ok := c.(registry.Register); ok {
-		life := registry.Life{Instance: presence.Instance{Name: c.Name, Epoch: d.Epoch}, Boot: c.Boot}
+		life := registry.Life{Instance: model.Instance{Name: c.Name, Epoch: d.Epoch}, Boot: c.Boot}
 		s.latest[c.Name] = max(s.latest[c.Name], d.Epoch)
 		if _, ok := s.numbers[life.Instance]; !ok {
 			s.numbers[life.Instance] = len(s.lives)
@@ -305,7 +306,7 @@ func (p *pair) reap() {
 	p.both(func(s *side) registry.Command {
 		c := registry.Reap{Token: tok(s), Instance: dead(s), Items: all, Age: age}
 		if unowned {
-			c.Instance = presence.Instance{}
+			c.Instance = model.Instance{}
 		}
 		return c
 	})

@@ -1,6 +1,7 @@
 package registrytest
 
 import (
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -30,7 +31,7 @@ const (
 // Key names something that Redis keeps and may lose by itself.
 type Key struct {
 	Kind     KeyKind
-	Instance presence.Instance
+	Instance model.Instance
 	Room     presence.RoomID
 }
 
@@ -50,8 +51,8 @@ func (r *Redis) Failover(k int, server string) int {
 // Flush loses everything.
 func (r *Redis) Flush() {
 	r.shared = shared{last: r.last, keep: r.keep}
-	r.registry, r.beats, r.pulses = table[string, entry]{}, table[presence.Instance, presence.Millis]{}, table[presence.Instance, presence.Millis]{}
-	r.tombs, r.seen = table[presence.Instance, presence.Millis]{}, table[presence.Instance, published]{}
+	r.registry, r.beats, r.pulses = table[string, entry]{}, table[model.Instance, presence.Millis]{}, table[model.Instance, presence.Millis]{}
+	r.tombs, r.seen = table[model.Instance, presence.Millis]{}, table[model.Instance, published]{}
 	r.indexes, r.rooms = table[indexKey, *table[registry.Item, struct{}]]{}, table[presence.RoomID, *room]{}
 	r.epoch, r.leader, r.term, r.marker, r.departures = 0, lease{}, 0, "", nil
 }
@@ -79,7 +80,7 @@ func (r *Redis) Keys() []Key {
 	add(r.epoch != 0, Key{Kind: EpochKey})
 	add(len(r.departures) > 0, Key{Kind: DeparturesKey})
 	for name, e := range r.registry.all {
-		add(true, Key{Kind: RegistryKey, Instance: presence.Instance{Name: name, Epoch: e.epoch}})
+		add(true, Key{Kind: RegistryKey, Instance: model.Instance{Name: name, Epoch: e.epoch}})
 	}
 	for x := range r.beats.all {
 		add(true, Key{Kind: BeatEntry, Instance: x})

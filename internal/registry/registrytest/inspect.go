@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -25,7 +26,7 @@ func (r *Redis) Marker() string { return r.marker }
 func (r *Redis) Registered() iter.Seq2[registry.Life, registry.State] {
 	return func(yield func(registry.Life, registry.State) bool) {
 		for name, e := range r.registry.all {
-			life := registry.Life{Instance: presence.Instance{Name: name, Epoch: e.epoch}, Boot: e.boot}
+			life := registry.Life{Instance: model.Instance{Name: name, Epoch: e.epoch}, Boot: e.boot}
 			if !yield(life, e.state) {
 				return
 			}
@@ -34,13 +35,13 @@ func (r *Redis) Registered() iter.Seq2[registry.Life, registry.State] {
 }
 
 // Beats returns each heartbeat entry with its time.
-func (r *Redis) Beats() iter.Seq2[presence.Instance, presence.Millis] { return r.beats.all }
+func (r *Redis) Beats() iter.Seq2[model.Instance, presence.Millis] { return r.beats.all }
 
 // Tombstones returns each with the time since when it stands.
-func (r *Redis) Tombstones() iter.Seq2[presence.Instance, presence.Millis] { return r.tombs.all }
+func (r *Redis) Tombstones() iter.Seq2[model.Instance, presence.Millis] { return r.tombs.all }
 
 // Entombed says whether x has a tombstone.
-func (r *Redis) Entombed(x presence.Instance) bool { return r.tombs.has(x) }
+func (r *Redis) Entombed(x model.Instance) bool { return r.tombs.has(x) }
 
 // RoomState is a room's row.
 type RoomState struct {
@@ -70,9 +71,9 @@ func (r *Redis) Room(id presence.RoomID) RoomState {
 
 // Peer is one participant as Redis has it.
 type Peer struct {
-	Peer    presence.PeerID
-	Guest   presence.GuestID
-	Owner   presence.Instance
+	Peer    model.PeerID
+	Guest   model.GuestID
+	Owner   model.Instance
 	Version uint64
 	Data    []byte
 }
@@ -128,12 +129,12 @@ func (r *Redis) PeerOf(g GuestOf) (Peer, bool) {
 // GuestOf is a guest of a room.
 type GuestOf struct {
 	Room  presence.RoomID
-	Guest presence.GuestID
+	Guest model.GuestID
 }
 
 // Guests returns each pointer from a guest to a peer.
-func (r *Redis) Guests() iter.Seq2[GuestOf, presence.PeerID] {
-	return func(yield func(GuestOf, presence.PeerID) bool) {
+func (r *Redis) Guests() iter.Seq2[GuestOf, model.PeerID] {
+	return func(yield func(GuestOf, model.PeerID) bool) {
 		for id, rm := range r.rooms.all {
 			for guest, peer := range rm.guests.all {
 				if !yield(GuestOf{id, guest}, peer) {
@@ -145,8 +146,8 @@ func (r *Redis) Guests() iter.Seq2[GuestOf, presence.PeerID] {
 }
 
 // Indexed returns each entry of an index, with whose index it is.
-func (r *Redis) Indexed() iter.Seq2[presence.Instance, registry.Item] {
-	return func(yield func(presence.Instance, registry.Item) bool) {
+func (r *Redis) Indexed() iter.Seq2[model.Instance, registry.Item] {
+	return func(yield func(model.Instance, registry.Item) bool) {
 		for k, set := range r.indexes.all {
 			for i := range set.all {
 				if !yield(k.Instance, i) {
@@ -160,9 +161,9 @@ func (r *Redis) Indexed() iter.Seq2[presence.Instance, registry.Item] {
 // Departure says that the reaper has removed a peer of a dead instance.
 type Departure struct {
 	Room  presence.RoomID
-	Peer  presence.PeerID
-	Guest presence.GuestID
-	Owner presence.Instance
+	Peer  model.PeerID
+	Guest model.GuestID
+	Owner model.Instance
 }
 
 // Departures returns the stream of departures, oldest first.
@@ -171,10 +172,10 @@ func (r *Redis) Departures() []Departure { return slices.Clone(r.departures) }
 // Named returns each place where an instance is named, but for tombstones and
 // departures, which outlive it: the keys whose Instance it is, and PeersKey for
 // each row of a peer.
-func (r *Redis) Named() iter.Seq2[presence.Instance, Key] {
-	return func(yield func(presence.Instance, Key) bool) {
+func (r *Redis) Named() iter.Seq2[model.Instance, Key] {
+	return func(yield func(model.Instance, Key) bool) {
 		for _, k := range r.Keys() {
-			if k.Instance != (presence.Instance{}) && k.Kind != TombEntry && !yield(k.Instance, k) {
+			if k.Instance != (model.Instance{}) && k.Kind != TombEntry && !yield(k.Instance, k) {
 				return
 			}
 		}
@@ -187,11 +188,11 @@ func (r *Redis) Named() iter.Seq2[presence.Instance, Key] {
 }
 
 // holderOf returns the instance that a token names, or none.
-func holderOf(t registry.Token) presence.Instance {
+func holderOf(t registry.Token) model.Instance {
 	name, _, _ := strings.Cut(string(t), ":")
-	x, err := presence.ParseInstance(name)
+	x, err := model.ParseInstance(name)
 	if err != nil {
-		return presence.Instance{}
+		return model.Instance{}
 	}
 	return x
 }

@@ -1,8 +1,8 @@
 package registrytest
 
 import (
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // standing says whether life may write, which is OK, Denied or Missing, and who
@@ -31,7 +31,7 @@ func (r *Redis) allowed(life registry.Life) (entry, registry.Done) {
 }
 
 // alive writes what shows that an instance lives.
-func (r *Redis) alive(x presence.Instance, e entry) {
+func (r *Redis) alive(x model.Instance, e entry) {
 	r.registry.set(&r.shared, x.Name, e)
 	r.beats.set(&r.shared, x, r.Now)
 	r.pulses.set(&r.shared, x, r.Now+r.ttl)
@@ -39,7 +39,7 @@ func (r *Redis) alive(x presence.Instance, e entry) {
 
 func (r *Redis) register(c registry.Register) registry.Done {
 	old, ok := r.registry.get(c.Name)
-	x := presence.Instance{Name: c.Name, Epoch: old.epoch}
+	x := model.Instance{Name: c.Name, Epoch: old.epoch}
 	e := entry{boot: c.Boot, addresses: c.Addresses, state: registry.Live}
 	if ok && old.boot == c.Boot && (old.state == registry.Live || old.state == registry.Draining) && !r.tombs.has(x) {
 		e.epoch, e.state, e.seq = old.epoch, old.state, old.seq+1
@@ -136,12 +136,12 @@ func (r *Redis) publish(c registry.Publish) registry.Done {
 }
 
 // owns says whether an index set of x has entries.
-func (r *Redis) owns(x presence.Instance) bool {
+func (r *Redis) owns(x model.Instance) bool {
 	return r.indexes.has(indexKey{x, false}) || r.indexes.has(indexKey{x, true})
 }
 
 // entomb gives x a tombstone. One that it has keeps its age.
-func (r *Redis) entomb(x presence.Instance) {
+func (r *Redis) entomb(x model.Instance) {
 	if r.tombs.has(x) {
 		return
 	}
@@ -150,7 +150,7 @@ func (r *Redis) entomb(x presence.Instance) {
 }
 
 // forget removes all that names x but rows, indexes and the tombstone.
-func (r *Redis) forget(x presence.Instance) {
+func (r *Redis) forget(x model.Instance) {
 	if r.beats.del(&r.shared, x) {
 		r.wrote(Write{Change: Silenced, Before: x})
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -97,7 +98,7 @@ func (s *fixture) owners(id presence.RoomID) []registry.Stamped {
 	return s.scan(func(from registry.Cursor) registry.Command { return registry.ScanPeers{Room: id, From: from} })
 }
 
-func (s *fixture) index(x presence.Instance, peers bool) []registry.Stamped {
+func (s *fixture) index(x model.Instance, peers bool) []registry.Stamped {
 	s.t.Helper()
 	return s.scan(func(from registry.Cursor) registry.Command {
 		return registry.ScanIndex{Instance: x, Peers: peers, From: from}

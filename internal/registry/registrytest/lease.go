@@ -1,8 +1,8 @@
 package registrytest
 
 import (
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // holder returns whose the lease is; "" = nobody's. A lease that has expired is
@@ -43,7 +43,7 @@ func (r *Redis) acquire(c registry.Acquire) registry.Done {
 
 // lapsed says whether holder can lead no more: it is an older epoch of the
 // caller's name, or has a tombstone.
-func (r *Redis) lapsed(holder registry.Token, caller presence.Instance) bool {
+func (r *Redis) lapsed(holder registry.Token, caller model.Instance) bool {
 	x := holderOf(holder)
 	return x.Name == caller.Name && x.Epoch < caller.Epoch || r.tombs.has(x)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -11,7 +12,7 @@ import (
 // What follows makes replies of two sides comparable: an epoch becomes the number
 // of the life, or of the tenure, that has it, a time becomes 1, and what is empty becomes nil.
 
-func (s *side) instance(x presence.Instance) presence.Instance {
+func (s *side) instance(x model.Instance) model.Instance {
 	if n, ok := s.numbers[x]; ok {
 		x.Epoch = uint64(n) + 1
 	}
@@ -19,7 +20,7 @@ func (s *side) instance(x presence.Instance) presence.Instance {
 }
 
 func (s *side) epoch(name string, epoch uint64) uint64 {
-	return s.instance(presence.Instance{Name: name, Epoch: epoch}).Epoch
+	return s.instance(model.Instance{Name: name, Epoch: epoch}).Epoch
 }
 
 // tenure is the number of a room's epoch.
@@ -30,7 +31,7 @@ func (s *side) tenure(epoch uint64) uint64 {
 func (s *side) token(t registry.Token) registry.Token {
 	_, term, _ := strings.Cut(string(t), ":")
 	x := holderOf(t)
-	if x == (presence.Instance{}) {
+	if x == (model.Instance{}) {
 		return t
 	}
 	return registry.Token(s.instance(x).String() + ":" + term)

@@ -9,15 +9,15 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// model is a Redis as a Subject.
-type model struct {
+// inMemory is a Redis as a Subject.
+type inMemory struct {
 	mu sync.Mutex
 	*Redis
 }
 
 // Model returns the model as a Subject. Its time stands still but for Advance.
 func Model(cfg registry.Config) Subject {
-	m := &model{Redis: NewRedis(cfg)}
+	m := &inMemory{Redis: NewRedis(cfg)}
 	m.Now = modelStart
 	return m
 }
@@ -25,12 +25,12 @@ func Model(cfg registry.Config) Subject {
 // modelStart is the time at which a Model begins.
 const modelStart presence.Millis = 1_760_000_000_000
 
-func (m *model) Do(_ context.Context, c registry.Command) (registry.Reply, error) {
+func (m *inMemory) Do(_ context.Context, c registry.Command) (registry.Reply, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.Redis.Do(c), nil
 }
 
-func (m *model) Advance(d time.Duration) { m.Now += presence.Millis(d.Milliseconds()) }
+func (m *inMemory) Advance(d time.Duration) { m.Now += presence.Millis(d.Milliseconds()) }
 
-func (m *model) Evict(k Key) { m.Redis.Evict(k) }
+func (m *inMemory) Evict(k Key) { m.Redis.Evict(k) }

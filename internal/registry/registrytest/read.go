@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,7 +21,7 @@ func (r *Redis) list() registry.Listing {
 }
 
 // row is what heartbeats and registry say of x.
-func (r *Redis) row(x presence.Instance) registry.Row {
+func (r *Redis) row(x model.Instance) registry.Row {
 	e, _ := r.registry.get(x.Name)
 	beat, _ := r.beats.get(x)
 	row := registry.Row{Instance: x, Beat: beat, Latest: e.epoch, Buried: r.tombs.has(x)}
@@ -30,7 +31,7 @@ func (r *Redis) row(x presence.Instance) registry.Row {
 	return row
 }
 
-func compare(a, b presence.Instance) int {
+func compare(a, b model.Instance) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Epoch, b.Epoch))
 }
 
@@ -61,7 +62,7 @@ func (r *Redis) sweep(c registry.Sweep) registry.Swept {
 	if part == sweepNames {
 		next = r.registry.page(from, left, func(name string, e entry) {
 			s.Names = append(s.Names, name)
-			s.Rows = append(s.Rows, r.row(presence.Instance{Name: name, Epoch: e.epoch}))
+			s.Rows = append(s.Rows, r.row(model.Instance{Name: name, Epoch: e.epoch}))
 		})
 		if next != 0 {
 			s.Next = cursor(sweepNames, next)
@@ -127,7 +128,7 @@ func (r *Redis) scanPeers(c registry.ScanPeers) registry.Page {
 	if !ok {
 		return p
 	}
-	p.Next = next(rm.peers.page(number(c.From), registry.MaxPage, func(id presence.PeerID, row peerRow) {
+	p.Next = next(rm.peers.page(number(c.From), registry.MaxPage, func(id model.PeerID, row peerRow) {
 		p.Items = append(p.Items, registry.Stamped{Item: registry.Item{Room: c.Room, Peer: id}, Owner: row.owner, Mark: row.version})
 	}))
 	return p
@@ -146,7 +147,7 @@ func (r *Redis) scanIndex(c registry.ScanIndex) registry.Page {
 }
 
 // mark is the epoch of a room, or the version of a peer, that is owner's; else 0.
-func (r *Redis) mark(i registry.Item, owner presence.Instance) uint64 {
+func (r *Redis) mark(i registry.Item, owner model.Instance) uint64 {
 	if x, mark := r.owner(i); x == owner {
 		return mark
 	}
@@ -169,8 +170,8 @@ func (r *Redis) buried(c registry.Buried) registry.Tombstones {
 }
 
 // hidden says whether rows of owner are kept from readers.
-func (r *Redis) hidden(owner presence.Instance, stale presence.Millis) bool {
-	if owner == (presence.Instance{}) {
+func (r *Redis) hidden(owner model.Instance, stale presence.Millis) bool {
+	if owner == (model.Instance{}) {
 		return false
 	}
 	beat, ok := r.beats.get(owner)

@@ -1,6 +1,7 @@
 package registrytest
 
 import (
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -37,7 +38,7 @@ func (r *Redis) expected(c registry.Claim, e entry, named bool) bool {
 }
 
 func (r *Redis) reap(c registry.Reap, i registry.Item) registry.Code {
-	if c.Instance == (presence.Instance{}) {
+	if c.Instance == (model.Instance{}) {
 		return r.reapUnowned(i, c.Age)
 	}
 	if !r.tombs.has(c.Instance) {
@@ -60,7 +61,7 @@ func (r *Redis) reapUnowned(i registry.Item, age presence.Millis) registry.Code 
 	switch {
 	case !ok || !rm.row.exists:
 		return registry.Missing
-	case i.Peer != "" || rm.row.owner != presence.Instance{}:
+	case i.Peer != "" || rm.row.owner != model.Instance{}:
 		return registry.Changed
 	case rm.peers.len() > 0 || r.Now-rm.row.released < age:
 		return registry.Busy
@@ -69,7 +70,7 @@ func (r *Redis) reapUnowned(i registry.Item, age presence.Millis) registry.Code 
 	return registry.OK
 }
 
-func (r *Redis) reapRoom(rm *room, id presence.RoomID, dead presence.Instance) registry.Code {
+func (r *Redis) reapRoom(rm *room, id presence.RoomID, dead model.Instance) registry.Code {
 	switch {
 	case rm == nil || !rm.row.exists:
 		return registry.Missing
@@ -83,7 +84,7 @@ func (r *Redis) reapRoom(rm *room, id presence.RoomID, dead presence.Instance) r
 	return registry.OK
 }
 
-func (r *Redis) reapPeer(rm *room, i registry.Item, dead presence.Instance) registry.Code {
+func (r *Redis) reapPeer(rm *room, i registry.Item, dead model.Instance) registry.Code {
 	p, ok := rm.peers.get(i.Peer)
 	switch {
 	case !ok:
@@ -97,8 +98,8 @@ func (r *Redis) reapPeer(rm *room, i registry.Item, dead presence.Instance) regi
 	return registry.OK
 }
 
-func (r *Redis) mend(x presence.Instance, i registry.Item) registry.Code {
-	if x == (presence.Instance{}) {
+func (r *Redis) mend(x model.Instance, i registry.Item) registry.Code {
+	if x == (model.Instance{}) {
 		return registry.OK
 	}
 	owner, _ := r.owner(i)
@@ -129,7 +130,7 @@ func (r *Redis) bury(c registry.Bury) registry.Done {
 	if !r.leads(c.Token) {
 		return r.done(registry.NotLeader)
 	}
-	var old []presence.Instance
+	var old []model.Instance
 	for x, since := range r.tombs.all {
 		if since < r.Now-c.Age && len(old) < registry.MaxPage {
 			old = append(old, x)
@@ -143,10 +144,10 @@ func (r *Redis) bury(c registry.Bury) registry.Done {
 }
 
 // indexOf says which index of x an item belongs to.
-func indexOf(x presence.Instance, i registry.Item) indexKey { return indexKey{x, i.Peer != ""} }
+func indexOf(x model.Instance, i registry.Item) indexKey { return indexKey{x, i.Peer != ""} }
 
 // index adds an entry, and says whether it was not there.
-func (r *Redis) index(x presence.Instance, i registry.Item) bool {
+func (r *Redis) index(x model.Instance, i registry.Item) bool {
 	k := indexOf(x, i)
 	set, ok := r.indexes.get(k)
 	if !ok {
@@ -162,7 +163,7 @@ func (r *Redis) index(x presence.Instance, i registry.Item) bool {
 }
 
 // unindex removes an entry, and says whether it was there.
-func (r *Redis) unindex(x presence.Instance, i registry.Item) bool {
+func (r *Redis) unindex(x model.Instance, i registry.Item) bool {
 	k := indexOf(x, i)
 	set, ok := r.indexes.get(k)
 	if !ok || !set.del(&r.shared, i) {
@@ -176,7 +177,7 @@ func (r *Redis) unindex(x presence.Instance, i registry.Item) bool {
 }
 
 // owner returns the stamp in the row of an item, and its epoch or version. Both are zero without a row.
-func (r *Redis) owner(i registry.Item) (presence.Instance, uint64) {
+func (r *Redis) owner(i registry.Item) (model.Instance, uint64) {
 	if i.Peer == "" {
 		rm := r.Room(i.Room)
 		return rm.Owner, rm.Epoch

@@ -3,6 +3,7 @@ package registrytest
 import (
 	"fmt"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -26,10 +27,10 @@ type Redis struct {
 	limit   int              // how many of its items are carried out; < 0 = all
 
 	registry table[string, entry]
-	beats    table[presence.Instance, presence.Millis] // score of the heartbeat entry
-	pulses   table[presence.Instance, presence.Millis] // until when the heartbeat key stays
-	tombs    table[presence.Instance, presence.Millis] // since when
-	seen     table[presence.Instance, published]
+	beats    table[model.Instance, presence.Millis] // score of the heartbeat entry
+	pulses   table[model.Instance, presence.Millis] // until when the heartbeat key stays
+	tombs    table[model.Instance, presence.Millis] // since when
+	seen     table[model.Instance, published]
 	indexes  table[indexKey, *table[registry.Item, struct{}]]
 	rooms    table[presence.RoomID, *room]
 
@@ -63,21 +64,21 @@ type lease struct {
 
 // indexKey names the index of rooms, or of peers, of an instance.
 type indexKey struct {
-	presence.Instance
+	model.Instance
 	peers bool
 }
 
 // room is the keys of a room.
 type room struct {
 	row    roomRow
-	peers  table[presence.PeerID, peerRow]
-	guests table[presence.GuestID, presence.PeerID]
+	peers  table[model.PeerID, peerRow]
+	guests table[model.GuestID, model.PeerID]
 }
 
 // roomRow is a room without what is in it.
 type roomRow struct {
 	exists   bool
-	owner    presence.Instance
+	owner    model.Instance
 	epoch    uint64 // of the last tenure
 	made     uint64 // of the first since there is this row
 	released presence.Millis
@@ -85,8 +86,8 @@ type roomRow struct {
 }
 
 type peerRow struct {
-	guest   presence.GuestID
-	owner   presence.Instance
+	guest   model.GuestID
+	owner   model.Instance
 	version uint64
 	data    []byte
 }

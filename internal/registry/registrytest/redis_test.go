@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -16,7 +17,7 @@ import (
 // history draws commands for a model and calls after behind each step.
 func history(t *rapid.T, r *Redis, losing bool, after func()) {
 	r.Now = modelStart
-	m := &model{Redis: r}
+	m := &inMemory{Redis: r}
 	p := &pair{t: t, sides: [2]*side{newSide(t, m), newSide(t, Model(registry.Default()))}, whole: !losing}
 	for range rapid.IntRange(1, 120).Draw(t, "steps") {
 		p.step()
@@ -138,22 +139,22 @@ func TestRedis_flush(t *testing.T) {
 
 // shadow is what can be known from writes alone.
 type shadow struct {
-	owners map[presence.RoomID]presence.Instance
-	peers  map[registry.Item]presence.Instance
+	owners map[presence.RoomID]model.Instance
+	peers  map[registry.Item]model.Instance
 	index  map[registry.Stamped]bool
-	tombs  map[presence.Instance]bool
-	beats  map[presence.Instance]bool
-	names  map[string]presence.Instance
+	tombs  map[model.Instance]bool
+	beats  map[model.Instance]bool
+	names  map[string]model.Instance
 }
 
 func newShadow() *shadow {
 	return &shadow{
-		map[presence.RoomID]presence.Instance{},
-		map[registry.Item]presence.Instance{},
+		map[presence.RoomID]model.Instance{},
+		map[registry.Item]model.Instance{},
 		map[registry.Stamped]bool{},
-		map[presence.Instance]bool{},
-		map[presence.Instance]bool{},
-		map[string]presence.Instance{},
+		map[model.Instance]bool{},
+		map[model.Instance]bool{},
+		map[string]model.Instance{},
 	}
 }
 
@@ -176,7 +177,7 @@ func (s *shadow) wrote(t *rapid.T, c registry.Command, w Write) {
 		delete(s.tombs, w.Before)
 	case RoomOwned:
 		require.Equal(t, s.owners[w.Room], w.Before)
-		require.Equal(t, w.After == presence.Instance{}, w.Why == None)
+		require.Equal(t, w.After == model.Instance{}, w.Why == None)
 		s.owners[w.Room] = w.After
 	case RoomDeleted:
 		require.Equal(t, s.owners[w.Room], w.Before)
@@ -235,12 +236,12 @@ func TestRedis_indexes_agree_with_rows(t *testing.T) {
 		history(t, r, false, func() {
 			want, got := map[registry.Stamped]bool{}, map[registry.Stamped]bool{}
 			for room := range r.Rooms() {
-				if room.Owner != (presence.Instance{}) {
+				if room.Owner != (model.Instance{}) {
 					want[registry.Stamped{Item: registry.Item{Room: room.Room}, Owner: room.Owner}] = true
 				}
-				require.Equal(t, room.Owner == presence.Instance{}, room.Released != 0)
+				require.Equal(t, room.Owner == model.Instance{}, room.Released != 0)
 			}
-			guests, pointers := map[GuestOf]presence.PeerID{}, maps.Collect(r.Guests())
+			guests, pointers := map[GuestOf]model.PeerID{}, maps.Collect(r.Guests())
 			peers := maps.Collect(r.Peers())
 			for i, p := range peers {
 				want[registry.Stamped{Item: i, Owner: p.Owner}] = true
@@ -259,7 +260,7 @@ func TestRedis_indexes_agree_with_rows(t *testing.T) {
 
 func TestRedis_a_part_of_the_items(t *testing.T) {
 	r := NewRedis(registry.Default())
-	a := registry.Life{Instance: presence.Instance{Name: "n1"}, Boot: "b"}
+	a := registry.Life{Instance: model.Instance{Name: "n1"}, Boot: "b"}
 	a.Epoch = r.Do(registry.Register{Name: "n1", Boot: "b"}).(registry.Done).Epoch
 	r.Do(registry.Pin{Life: a, Room: "r1"})
 	r.Do(registry.Pin{Life: a, Room: "r2"})
@@ -285,7 +286,7 @@ func TestRedis_time_goes_back(t *testing.T) {
 		last = epoch
 		r.Now -= 1000
 	}
-	life := registry.Life{Instance: presence.Instance{Name: "n1", Epoch: last}, Boot: boot(9)}
+	life := registry.Life{Instance: model.Instance{Name: "n1", Epoch: last}, Boot: boot(9)}
 	term := r.Do(registry.Acquire{Life: life, Token: "t"}).(registry.Done).Epoch
 	r.Now += 90_000
 	require.Empty(t, r.Holder())

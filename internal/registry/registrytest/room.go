@@ -1,6 +1,7 @@
 package registrytest
 
 import (
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -34,7 +35,7 @@ func (r *Redis) pin(c registry.Pin) registry.Pinned {
 	before := rm.row.owner
 	r.tenure(rm, c)
 	r.wrote(Write{Change: RoomOwned, Why: why, Room: c.Room, Before: before, After: c.Instance})
-	if before != (presence.Instance{}) {
+	if before != (model.Instance{}) {
 		r.unindex(before, registry.Item{Room: c.Room})
 	}
 	r.index(c.Instance, registry.Item{Room: c.Room})
@@ -58,8 +59,8 @@ func (r *Redis) pinned(rm *room, code registry.Code) registry.Pinned {
 }
 
 // mayTake says why the rooms of an owner may be taken over, or None.
-func (r *Redis) mayTake(owner presence.Instance, takeover presence.Millis) Why {
-	if owner == (presence.Instance{}) {
+func (r *Redis) mayTake(owner model.Instance, takeover presence.Millis) Why {
+	if owner == (model.Instance{}) {
 		return Unowned
 	}
 	if r.tombs.has(owner) {
@@ -79,7 +80,7 @@ func (r *Redis) mayTake(owner presence.Instance, takeover presence.Millis) Why {
 }
 
 // address returns where x is reached, if the registry has it.
-func (r *Redis) address(x presence.Instance) registry.Addresses {
+func (r *Redis) address(x model.Instance) registry.Addresses {
 	if e, ok := r.registry.get(x.Name); ok && e.epoch == x.Epoch {
 		return e.addresses
 	}
@@ -114,7 +115,7 @@ func (r *Redis) release(c registry.Release) registry.Done {
 func (r *Redis) disown(id presence.RoomID, rm *room) {
 	row := rm.row
 	before := row.owner
-	row.owner, row.released = presence.Instance{}, r.Now
+	row.owner, row.released = model.Instance{}, r.Now
 	swap(&r.shared, &rm.row, row)
 	r.wrote(Write{Change: RoomOwned, Room: id, Before: before})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -86,7 +87,7 @@ type fixture struct {
 	Subject
 	t     tb
 	open  func(cfg registry.Config) Subject
-	known []presence.Instance
+	known []model.Instance
 	boots int
 }
 
@@ -164,13 +165,13 @@ func address(name string) registry.Addresses {
 // start registers a new process under name.
 func (s *fixture) start(name string) registry.Life {
 	s.t.Helper()
-	life := registry.Life{Instance: presence.Instance{Name: name}, Boot: s.boot()}
+	life := registry.Life{Instance: model.Instance{Name: name}, Boot: s.boot()}
 	life.Epoch = s.want(registry.OK, registry.Register{Name: name, Boot: life.Boot, Addresses: address(name)}).Epoch
 	s.known = append(s.known, life.Instance)
 	return life
 }
 
-func token(x presence.Instance, term int) registry.Token {
+func token(x model.Instance, term int) registry.Token {
 	return registry.Token(fmt.Sprintf("%s:%016x", x, term))
 }
 
@@ -207,13 +208,13 @@ const latest = math.MaxUint64
 
 func peer(life registry.Life, room presence.RoomID, id string, version uint64) registry.UpsertPeer {
 	return registry.UpsertPeer{
-		Life: life, Room: room, Epoch: latest, Peer: presence.PeerID(id), Guest: presence.GuestID("guest-" + id), Version: version,
+		Life: life, Room: room, Epoch: latest, Peer: model.PeerID(id), Guest: model.GuestID("guest-" + id), Version: version,
 		Data: []byte("data of " + id),
 	}
 }
 
 // row returns the row of x in a listing; State is Absent if there is none.
-func (s *fixture) row(x presence.Instance) registry.Row {
+func (s *fixture) row(x model.Instance) registry.Row {
 	s.t.Helper()
 	for _, row := range s.do(registry.List{}).(registry.Listing).Rows {
 		if row.Instance == x {
@@ -248,7 +249,7 @@ func (s *fixture) epochOf(room presence.RoomID) uint64 {
 	return s.room(room).Epoch
 }
 
-func (s *fixture) buried(x presence.Instance) bool {
+func (s *fixture) buried(x model.Instance) bool {
 	s.t.Helper()
-	return s.do(registry.Buried{Instances: []presence.Instance{x}}).(registry.Tombstones).Buried[0]
+	return s.do(registry.Buried{Instances: []model.Instance{x}}).(registry.Tombstones).Buried[0]
 }

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 var claimTests = []test{
@@ -77,7 +77,7 @@ func testClaimState(t *testing.T, s *fixture) {
 
 func testClaimAbsent(t *testing.T, s *fixture) {
 	tok := s.lead(s.start("leader"))
-	x := presence.Instance{Name: "n9", Epoch: 7}
+	x := model.Instance{Name: "n9", Epoch: 7}
 	s.known = append(s.known, x)
 	for _, expect := range []registry.State{registry.Live, registry.Draining, registry.Gone} {
 		s.unchanged(registry.Changed, registry.Claim{Token: tok, Instance: x, Expect: expect})
@@ -89,7 +89,7 @@ func testClaimAbsent(t *testing.T, s *fixture) {
 	s.unchanged(registry.OK, registry.Claim{Token: tok, Instance: x, Expect: registry.Live, Seq: 9})
 	// Another epoch of the name is in the registry.
 	life := s.start("n8")
-	older := presence.Instance{Name: "n8", Epoch: life.Epoch - 1}
+	older := model.Instance{Name: "n8", Epoch: life.Epoch - 1}
 	s.known = append(s.known, older)
 	s.unchanged(registry.Changed, registry.Claim{Token: tok, Instance: older, Expect: registry.Live})
 	s.want(registry.OK, registry.Claim{Token: tok, Instance: older})
@@ -128,9 +128,9 @@ func testClaimSuperseded(t *testing.T, s *fixture) {
 	tok := s.lead(s.start("leader"))
 	s.unchanged(registry.Changed, registry.Claim{Token: tok, Instance: old.Instance, Superseded: true})
 	s.unchanged(registry.Changed, registry.Claim{
-		Token: tok, Instance: presence.Instance{Name: "n1", Epoch: old.Epoch + 1}, Superseded: true,
+		Token: tok, Instance: model.Instance{Name: "n1", Epoch: old.Epoch + 1}, Superseded: true,
 	})
-	s.unchanged(registry.Changed, registry.Claim{Token: tok, Instance: presence.Instance{Name: "n7", Epoch: 1}, Superseded: true})
+	s.unchanged(registry.Changed, registry.Claim{Token: tok, Instance: model.Instance{Name: "n7", Epoch: 1}, Superseded: true})
 	life := s.start("n1")
 	s.want(registry.OK, registry.Claim{Token: tok, Instance: old.Instance, Expect: registry.Gone, Seq: 99, Superseded: true})
 	require.True(t, s.buried(old.Instance))
@@ -161,14 +161,14 @@ var voteTests = []test{
 
 func testVotes(t *testing.T, s *fixture) {
 	a, b, c := s.start("n1"), s.start("n2"), s.start("n3")
-	ask := registry.Votes{Of: []presence.Instance{b.Instance, c.Instance, a.Instance}}
+	ask := registry.Votes{Of: []model.Instance{b.Instance, c.Instance, a.Instance}}
 	require.Empty(t, s.do(ask).(registry.Voted).Votes)
 	s.want(registry.OK, registry.Publish{Life: a, Seen: []registry.Seen{{Life: c, Witness: registry.Alive}}, TTL: hour})
 	seen := []registry.Seen{
 		{Life: a, Witness: registry.Alive},
 		{Life: b, Witness: registry.Unseen},
 		{Life: c, Witness: registry.Dead},
-		{Life: registry.Life{Instance: presence.Instance{Name: "gone", Epoch: 1<<63 + 1}, Boot: s.boot()}, Witness: registry.Goodbye},
+		{Life: registry.Life{Instance: model.Instance{Name: "gone", Epoch: 1<<63 + 1}, Boot: s.boot()}, Witness: registry.Goodbye},
 	}
 	s.want(registry.OK, registry.Publish{Life: a, Seen: seen, TTL: hour})
 	s.want(registry.OK, registry.Publish{Life: b, TTL: hour})
@@ -186,5 +186,5 @@ func testVotesLapse(t *testing.T, s *fixture) {
 	a := s.start("n1")
 	s.want(registry.OK, registry.Publish{Life: a, Seen: []registry.Seen{{Life: a}}, TTL: short})
 	s.Advance(wait)
-	require.Empty(t, s.do(registry.Votes{Of: []presence.Instance{a.Instance}}).(registry.Voted).Votes)
+	require.Empty(t, s.do(registry.Votes{Of: []model.Instance{a.Instance}}).(registry.Voted).Votes)
 }

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 var registerTests = []test{
@@ -55,7 +55,7 @@ func testEpochForgotten(t *testing.T, s *fixture) {
 		epoch := s.want(registry.OK, registry.Register{Name: "n1", Boot: boot, After: after}).Epoch
 		require.Greater(t, epoch, after)
 		after = 0
-		return registry.Life{Instance: presence.Instance{Name: "n1", Epoch: epoch}, Boot: boot}
+		return registry.Life{Instance: model.Instance{Name: "n1", Epoch: epoch}, Boot: boot}
 	}
 	a := register()
 	b := register()
@@ -106,7 +106,7 @@ func testSkipTombstoned(t *testing.T, s *fixture) {
 	tok := s.lead(c)
 	after := uint64(s.row(c.Instance).Beat + hour)
 	for i := range uint64(3) {
-		s.want(registry.OK, registry.Claim{Token: tok, Instance: presence.Instance{Name: "n1", Epoch: after + 1 + i}})
+		s.want(registry.OK, registry.Claim{Token: tok, Instance: model.Instance{Name: "n1", Epoch: after + 1 + i}})
 	}
 	require.Equal(t, after+4, s.want(registry.OK, registry.Register{Name: "n1", Boot: s.boot(), After: after}).Epoch)
 }
@@ -317,7 +317,7 @@ func testReassertOverEarlier(t *testing.T, s *fixture) {
 		case registry.Reaping:
 			s.claim(s.lead(s.start("leader")), earlier)
 		}
-		life := registry.Life{Instance: presence.Instance{Name: "n1", Epoch: earlier.Epoch + 7}, Boot: s.boot()}
+		life := registry.Life{Instance: model.Instance{Name: "n1", Epoch: earlier.Epoch + 7}, Boot: s.boot()}
 		ack := s.want(registry.Missing, registry.Beat{Life: life}).Now
 		s.want(registry.OK, registry.Reassert{Life: life, Addresses: address("n1"), LastAck: ack, Window: hour})
 		row := s.row(life.Instance)

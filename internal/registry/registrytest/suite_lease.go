@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 var leaseTests = []test{
@@ -210,7 +210,7 @@ func testNotLeader(t *testing.T, s *fixture) {
 		t.Helper()
 		for _, command := range []registry.Command{
 			registry.Claim{Token: tok, Instance: b.Instance, Expect: registry.Live},
-			registry.Claim{Token: tok, Instance: presence.Instance{Name: "n9", Epoch: 1}},
+			registry.Claim{Token: tok, Instance: model.Instance{Name: "n9", Epoch: 1}},
 			registry.Reap{Token: tok, Instance: a.Instance, Items: rooms},
 			registry.Reap{Token: tok, Instance: a.Instance, Items: peers},
 			registry.Reap{Token: tok, Items: []registry.Item{{Room: "r2"}}},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -49,7 +50,7 @@ func testSweep(t *testing.T, s *fixture) {
 	require.Greater(t, count, 2)
 	swept := s.sweep()
 	require.Len(t, swept.Rooms, rooms)
-	require.Equal(t, []presence.Instance{lives[0].Instance, lives[1].Instance}, swept.Indexes)
+	require.Equal(t, []model.Instance{lives[0].Instance, lives[1].Instance}, swept.Indexes)
 	require.Len(t, swept.Rows, 2)
 	require.Equal(t, s.row(lives[0].Instance), swept.Rows[0])
 	require.Len(t, s.index(lives[0].Instance, false), rooms/2)
@@ -68,7 +69,7 @@ func testSweepHalf(t *testing.T, s *fixture) {
 	s.Evict(Key{Kind: RoomIndexKey, Instance: c.Instance})
 	swept := s.sweep()
 	require.Equal(t, []presence.RoomID{"r1", "r3"}, swept.Rooms, "a room whose owner nothing else names")
-	require.Equal(t, []presence.Instance{a.Instance, b.Instance}, swept.Indexes, "an index without rows")
+	require.Equal(t, []model.Instance{a.Instance, b.Instance}, swept.Indexes, "an index without rows")
 	require.Len(t, swept.Rows, 2)
 	require.Equal(t, registry.Row{
 		Instance: b.Instance, Boot: b.Boot, State: registry.Live, Addresses: address("n2"), Latest: b.Epoch,
@@ -158,14 +159,14 @@ func testLookRooms(t *testing.T, s *fixture) {
 }
 
 func testEmpty(t *testing.T, s *fixture) {
-	x := presence.Instance{Name: "n1", Epoch: 1}
+	x := model.Instance{Name: "n1", Epoch: 1}
 	l := s.do(registry.List{}).(registry.Listing)
 	require.Empty(t, l.Rows)
 	require.Empty(t, l.Holder)
 	require.NotZero(t, l.Now)
 	require.Empty(t, s.do(registry.LookRooms{}).(registry.Stamps).Rooms)
 	require.Empty(t, s.do(registry.Buried{}).(registry.Tombstones).Buried)
-	require.Equal(t, []bool{false, false}, s.do(registry.Buried{Instances: []presence.Instance{x, x}}).(registry.Tombstones).Buried)
+	require.Equal(t, []bool{false, false}, s.do(registry.Buried{Instances: []model.Instance{x, x}}).(registry.Tombstones).Buried)
 	require.Empty(t, s.owners("r1"))
 	require.Empty(t, s.peers("r1"))
 	require.Empty(t, s.index(x, false))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -40,7 +41,7 @@ func (s *fixture) dead() (dead, live registry.Life, tok registry.Token) {
 
 func items(x string) (all []registry.Item) {
 	for i := 0; i+1 < len(x); i += 3 {
-		all = append(all, registry.Item{Room: presence.RoomID("r" + x[i:i+1]), Peer: presence.PeerID("p" + x[i+1:i+2])})
+		all = append(all, registry.Item{Room: presence.RoomID("r" + x[i:i+1]), Peer: model.PeerID("p" + x[i+1:i+2])})
 	}
 	return all
 }
@@ -316,16 +317,16 @@ func testBury(t *testing.T, s *fixture) {
 
 func testBuryMany(t *testing.T, s *fixture) {
 	tok := s.lead(s.start("leader"))
-	var all []presence.Instance
+	var all []model.Instance
 	for i := range registry.MaxPage + 50 {
-		x := presence.Instance{Name: "n1", Epoch: uint64(i + 1)}
+		x := model.Instance{Name: "n1", Epoch: uint64(i + 1)}
 		s.want(registry.OK, registry.Claim{Token: tok, Instance: x})
 		all = append(all, x)
 	}
 	s.Advance(wait)
 	s.want(registry.OK, registry.Bury{Token: tok, Age: short})
 	left := 0
-	for _, some := range [][]presence.Instance{all[:registry.MaxPage], all[registry.MaxPage:]} {
+	for _, some := range [][]model.Instance{all[:registry.MaxPage], all[registry.MaxPage:]} {
 		for _, buried := range s.do(registry.Buried{Instances: some}).(registry.Tombstones).Buried {
 			if buried {
 				left++

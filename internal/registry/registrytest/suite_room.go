@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -105,7 +106,7 @@ func testPinHeld(t *testing.T, s *fixture) {
 		}},
 		{"an older epoch in the registry", func(owner registry.Life) {
 			s.Evict(Key{Kind: RegistryKey, Instance: owner.Instance})
-			older := registry.Life{Instance: presence.Instance{Name: owner.Name, Epoch: owner.Epoch - 1}, Boot: s.boot()}
+			older := registry.Life{Instance: model.Instance{Name: owner.Name, Epoch: owner.Epoch - 1}, Boot: s.boot()}
 			now := s.do(registry.List{}).(registry.Listing).Now
 			s.want(registry.OK, registry.Reassert{Life: older, LastAck: now, Window: hour})
 			s.want(registry.OK, registry.Leave{Life: older})

@@ -1,6 +1,7 @@
 package registrytest
 
 import (
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -45,10 +46,10 @@ type Write struct {
 	Change        Change
 	Why           Why
 	Room          presence.RoomID
-	Peer          presence.PeerID
-	Guest         presence.GuestID
-	Before, After presence.Instance // stamps
-	Lease         registry.Token    // of whoever leads at this instant; "" = nobody
+	Peer          model.PeerID
+	Guest         model.GuestID
+	Before, After model.Instance // stamps
+	Lease         registry.Token // of whoever leads at this instant; "" = nobody
 }
 
 // wrote tells OnWrite.

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
@@ -53,7 +54,7 @@ func randomChange(ctx context.Context, db *DB, random *rand.Rand) {
 			}
 		}, now, nil)
 	case n < 10:
-		_, _ = db.SetSOS(ctx, &presence.Observation{Kind: presence.SOSAlert, User: a.ID, On: n < 8}, store.AlertRules{Now: now})
+		_, _ = db.SetSOS(ctx, &model.Observation{Kind: model.SOSAlert, User: a.ID, On: n < 8}, store.AlertRules{Now: now})
 	case n < 20:
 		_ = db.Seen(ctx, []store.Sighting{{User: a.ID, At: presence.Millis(random.IntN(1000))}})
 		_, _ = db.SetShare(ctx, a.ID, b.ID, presence.Mode(random.IntN(3)), 0, nil)
@@ -131,16 +132,16 @@ func TestAnArrivalIsNotToldToAFriendWhoWasBlockedWhileItWaited(t *testing.T) {
 	cy, ann, bob := newUser(t, db, "cy"), newUser(t, db, "ann"), newUser(t, db, "bob") // the arrival locks cy first
 	must(db.Do(ctx, store.Befriend, ann, bob, now))
 	must(db.Do(ctx, store.Befriend, ann, cy, now))
-	require.NoError(t, db.Choose(ctx, cy, presence.AlertChoice{Friend: "ann", Places: true}))
-	_, _, err := db.PutGeofence(ctx, ann, presence.Geofence{ID: "home", Radius: 100}, &presence.Fence{}, now)
+	require.NoError(t, db.Choose(ctx, cy, model.AlertChoice{Friend: "ann", Places: true}))
+	_, _, err := db.PutGeofence(ctx, ann, model.Geofence{ID: "home", Radius: 100}, &model.Fence{}, now)
 	require.NoError(t, err)
 	awaitLists(t, db)
 	rev := must(db.Watchlist(ctx, ann)).Fences[0].Rev
-	arrival := &presence.Observation{Kind: presence.PlaceAlert, User: ann, Place: "home", Rev: rev, On: true, TS: now, Shares: presence.ShareRev(rev), Everywhere: true}
+	arrival := &model.Observation{Kind: model.PlaceAlert, User: ann, Place: "home", Rev: rev, On: true, TS: now, Shares: model.ShareRev(rev), Everywhere: true}
 
 	holder := connect(t, address, "BEGIN;"+db.lockSQL(exclusive, sqlstore.FirstUser+int(cy))) // the store would evict one of its own connections
 	done := make(chan error, 1)
-	go func() { done <- db.Observe(ctx, []*presence.Observation{arrival}, store.AlertRules{Now: now}) }()
+	go func() { done <- db.Observe(ctx, []*model.Observation{arrival}, store.AlertRules{Now: now}) }()
 	r := rivals{dbs: [2]*DB{db}}
 	require.Eventually(t, func() bool {
 		return r.count("pg_locks WHERE NOT granted AND classid = $1 AND objid = $2", db.schema, sqlstore.FirstUser+int(cy)) > 0

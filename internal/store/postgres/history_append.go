@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Append implements store.History. It does not look users up, so it keeps the rows of an
 // id that has not been given out yet.
-func (db *DB) Append(ctx context.Context, batches []*presence.Batch) (err error) {
+func (db *DB) Append(ctx context.Context, batches []*model.Batch) (err error) {
 	h := db.history
 	buffers, ok := h.buffers.Get().(*appendBuffers)
 	if !ok {
@@ -41,9 +42,9 @@ type appendBuffers struct {
 }
 
 // rowsOf fills rows with the first copy of each valid fix, in the order of history.
-func rowsOf(batches []*presence.Batch, rows []row) []row {
+func rowsOf(batches []*model.Batch, rows []row) []row {
 	for _, b := range batches {
-		device := presence.DeviceID(sqlstore.CleanText(string(b.Device)))
+		device := model.DeviceID(sqlstore.CleanText(string(b.Device)))
 		for i := range b.Fixes {
 			if f := &b.Fixes[i]; f.At.Valid() && b.User != 0 && b.User <= presence.MaxUserID {
 				rows = append(rows, row{User: b.User, Device: device, Fix: *f})
@@ -133,7 +134,7 @@ func (h *history) findStored(ctx context.Context, displaced []row) (identities, 
 	err := h.server.use(ctx, h.server.appendPool, transact(planned(func(t *tx) error {
 		var e expiry
 		var a span
-		s := spansOf(displaced, (*presence.Fix).Stamp)
+		s := spansOf(displaced, (*model.Fix).Stamp)
 		t.readExpiry(&e)
 		t.eachRow(freshInSpans, s.args(), &e, note)
 		t.eachPacked(&s, &e, note)

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,7 +22,7 @@ var errOutdated = errors.New("the archive has changed")
 // A tombstone cannot name a device: nodes of earlier releases would ignore the name and remove
 // the rows of all devices. Each step therefore writes an ordinary tombstone, and in the same
 // transaction stores the rows of the other devices as packs, which are archived again.
-func (db *DB) DeleteDeviceHistory(ctx context.Context, user presence.UserID, device presence.DeviceID, from, to presence.Millis) error {
+func (db *DB) DeleteDeviceHistory(ctx context.Context, user presence.UserID, device model.DeviceID, from, to presence.Millis) error {
 	if to <= from || user > presence.MaxUserID {
 		return ctx.Err()
 	}
@@ -54,7 +55,7 @@ func (db *DB) DeleteDeviceHistory(ctx context.Context, user presence.UserID, dev
 type deviceStep struct {
 	window
 	h      *history
-	device presence.DeviceID
+	device model.DeviceID
 
 	listed     span  // what window.archived covers; reading the objects may shorten the window
 	objectRows []row // what they hold of the window

@@ -7,19 +7,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/s3test"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // twoDevices stores more fixes of the phone, and imported ones at the same times.
 func (w *walkers) twoDevices(fixes int) {
-	b := &presence.Batch{User: w.users[0], Device: "import"}
+	b := &model.Batch{User: w.users[0], Device: "import"}
 	for n := range fixes {
 		b.Fixes = append(b.Fixes, walk(w.next+n))
 	}
 	w.add(fixes)
-	require.NoError(w.t, w.db.Append(w.t.Context(), []*presence.Batch{b}))
+	require.NoError(w.t, w.db.Append(w.t.Context(), []*model.Batch{b}))
 }
 
 func TestDeleteDeviceHistory(t *testing.T) {

@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/s3test"
@@ -57,9 +58,9 @@ func newWalkers(t *testing.T, db *DB, users int) *walkers {
 }
 
 // walk returns fix n. There are 100 a day, from three days before the contract's time. Every seventh is displaced.
-func walk(n int) presence.Fix {
+func walk(n int) model.Fix {
 	ts := presence.Millis(contractTime - 3*dayMillis + n*dayMillis/100)
-	f := presence.Fix{At: geo.Point{Lat: 470_000_000 + int32(n), Lng: -int32(n) * 977}, Seq: uint64(n), TS: ts, Sent: ts, Accuracy: float32(n % 9), Speed: 1.5}
+	f := model.Fix{At: geo.Point{Lat: 470_000_000 + int32(n), Lng: -int32(n) * 977}, Seq: uint64(n), TS: ts, Sent: ts, Accuracy: float32(n % 9), Speed: 1.5}
 	if n%7 == 0 {
 		f.Sent += 90_000
 	}
@@ -69,10 +70,10 @@ func walk(n int) presence.Fix {
 // add appends more fixes of each user, and resends the last ones.
 func (w *walkers) add(fixes int) { w.addWith(w.db.Append, fixes) }
 
-func (w *walkers) addWith(store func(context.Context, []*presence.Batch) error, fixes int) {
-	var batches []*presence.Batch
+func (w *walkers) addWith(store func(context.Context, []*model.Batch) error, fixes int) {
+	var batches []*model.Batch
 	for _, user := range w.users {
-		b := &presence.Batch{User: user, Device: "phone"}
+		b := &model.Batch{User: user, Device: "phone"}
 		for n := max(0, w.next-10); n < w.next+fixes; n++ {
 			f := walk(n)
 			if n < w.next {
@@ -342,8 +343,8 @@ func TestDeletionDuringAnUpload(t *testing.T) {
 		}
 		once.Do(func() {
 			assert.NoError(t, w.db.DeleteHistory(ctx, user, math.MinInt64, walk(20).TS))
-			again := &presence.Batch{User: user, Device: "phone", Fixes: []presence.Fix{walk(18), walk(19)}}
-			assert.NoError(t, w.db.Append(ctx, []*presence.Batch{again}))
+			again := &model.Batch{User: user, Device: "phone", Fixes: []model.Fix{walk(18), walk(19)}}
+			assert.NoError(t, w.db.Append(ctx, []*model.Batch{again}))
 			assert.NoError(t, w.db.PackHistory(ctx, true, silent))
 		})
 		store.ServeHTTP(out, r)
@@ -456,12 +457,12 @@ func TestManyPartitions(t *testing.T) {
 	db := open(t, pgtest.URL(t), Options{})
 	ann := newUser(t, db, "ann")
 	for day := 0; day < 72; day += 4 {
-		b := &presence.Batch{User: ann}
+		b := &model.Batch{User: ann}
 		for i := range 4 {
-			b.Fixes = append(b.Fixes, presence.Fix{TS: dayStart(int64(20_000 + day + i))})
+			b.Fixes = append(b.Fixes, model.Fix{TS: dayStart(int64(20_000 + day + i))})
 		}
 		db.history.now = func() time.Time { return time.UnixMilli(int64(b.Fixes[2].TS)) }
-		require.NoError(t, db.Append(ctx, []*presence.Batch{b}))
+		require.NoError(t, db.Append(ctx, []*model.Batch{b}))
 		require.NoError(t, db.PackHistory(ctx, true, silent))
 	}
 	require.Equal(t, 72, (&walkers{db: db}).count("history_day"))

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // unconverted opens a store in the state in which the migration leaves one of schema 2. appendOld fills its table.
@@ -18,7 +18,7 @@ func unconverted(t *testing.T, address string) *DB {
 }
 
 // appendOld stores fixes as release 0.3 did.
-func (db *DB) appendOld(ctx context.Context, batches []*presence.Batch) error {
+func (db *DB) appendOld(ctx context.Context, batches []*model.Batch) error {
 	return db.write(ctx, db.appendPool, transact(func(t *tx) error {
 		t.exec(db.lockSQL(shared, eraseKey))
 		for _, r := range rowsOf(batches, nil) {

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/kith-nearby/kith/internal/archive"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -27,7 +28,7 @@ func (db *DB) Query(ctx context.Context, q store.HistoryQuery) (page store.Histo
 			return page, err
 		}
 		s.first = max(s.first, c.TS)
-		after = &row{User: q.User, Device: c.Device, Fix: presence.Fix{TS: c.TS, Seq: c.Seq, Sent: c.Stamp}}
+		after = &row{User: q.User, Device: c.Device, Fix: model.Fix{TS: c.TS, Seq: c.Seq, Sent: c.Stamp}}
 	}
 	p, exists, err := db.history.readPhase(ctx, q.User)
 	if err != nil || !exists || q.Until() <= s.first {

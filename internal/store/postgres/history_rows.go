@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store/internal/pack"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -19,7 +20,7 @@ type identity struct {
 	user   presence.UserID
 	stamp  presence.Millis
 	seq    uint64
-	device presence.DeviceID
+	device model.DeviceID
 }
 
 func identityOf(r *row) identity { return identity{r.User, r.Fix.Stamp(), r.Fix.Seq, r.Device} }
@@ -181,10 +182,10 @@ func inPart(part int32) func(int64) int32 { return func(int64) int32 { return pa
 // spans lists time ranges of users, none of which crosses midnight.
 type spans struct{ users, days, starts, firsts, lasts []int64 }
 
-func byTime(f *presence.Fix) presence.Millis { return f.TS }
+func byTime(f *model.Fix) presence.Millis { return f.TS }
 
 // spansOf covers a time of each row. It is shortest for rows that are in order.
-func spansOf(rows []row, timeOf func(*presence.Fix) presence.Millis) (s spans) {
+func spansOf(rows []row, timeOf func(*model.Fix) presence.Millis) (s spans) {
 	for i := range rows {
 		user, ts := int64(rows[i].User), timeOf(&rows[i].Fix)
 		if n := len(s.users) - 1; n >= 0 && s.users[n] == user && s.days[n] == dayOf(ts) {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/kith-nearby/kith/internal/archive"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/storetest"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
@@ -67,7 +68,7 @@ func (s *tiered) before(ctx context.Context, change bool) {
 	}
 }
 
-func (s *tiered) Append(ctx context.Context, batches []*presence.Batch) error {
+func (s *tiered) Append(ctx context.Context, batches []*model.Batch) error {
 	s.before(ctx, true)
 	s.mu.Lock()
 	if s.old {
@@ -88,7 +89,7 @@ func (s *tiered) DeleteHistory(ctx context.Context, user presence.UserID, from, 
 	return s.DB.DeleteHistory(ctx, user, from, to)
 }
 
-func (s *tiered) DeleteDeviceHistory(ctx context.Context, user presence.UserID, device presence.DeviceID, from, to presence.Millis) error {
+func (s *tiered) DeleteDeviceHistory(ctx context.Context, user presence.UserID, device model.DeviceID, from, to presence.Millis) error {
 	s.before(ctx, true)
 	return s.DB.DeleteDeviceHistory(ctx, user, device, from, to)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
@@ -34,16 +35,16 @@ func newUser(t *testing.T, db store.Users, public string) presence.UserID {
 	return u.ID
 }
 
-func fixes(user presence.UserID, first, n int) []*presence.Batch {
-	b := &presence.Batch{User: user, Device: "téléphone"}
+func fixes(user presence.UserID, first, n int) []*model.Batch {
+	b := &model.Batch{User: user, Device: "téléphone"}
 	for i := first; i < first+n; i++ {
 		ts := now + presence.Millis(i)
-		b.Fixes = append(b.Fixes, presence.Fix{
+		b.Fixes = append(b.Fixes, model.Fix{
 			At: geo.Point{Lat: 481234567, Lng: int32(i)}, Seq: uint64(i), TS: ts, Sent: ts * presence.Millis(i%3),
 			Accuracy: 1, Altitude: 2, Speed: 3, Heading: 4, Battery: 0.5, Mock: i%2 == 0,
 		})
 	}
-	return []*presence.Batch{b}
+	return []*model.Batch{b}
 }
 
 var hooks = []store.Webhook{{Name: "all", Near: true, Gone: true}}
@@ -61,7 +62,7 @@ func source(t *testing.T) (*sqlite.DB, *sql.DB) {
 		require.NoError(t, db.Append(ctx, append(fixes(ann, 20*i, 20), fixes(cyd, i, 1)...)))
 	}
 	require.NoError(t, db.Subscribe(ctx, hooks, now))
-	must(db.Publish(ctx, []*presence.Transition{{User: ann, Friend: bob, Near: true, Distance: 7, At: now}}, 10))
+	must(db.Publish(ctx, []*model.Transition{{User: ann, Friend: bob, Near: true, Distance: 7, At: now}}, 10))
 	require.NoError(t, db.AddAppKey(ctx, ann, "pixel", store.Secret{1}, now))
 	require.NoError(t, db.AddSignIn(ctx, ann, store.Secret{2}, now+1))
 	must(db.Suspend(ctx, bob))
@@ -90,7 +91,7 @@ func TestLoadKeepsEverything(t *testing.T) {
 	require.Equal(t, must(from.Query(ctx, q)), must(db.Query(ctx, q)))
 	require.EqualValues(t, 2, newUser(t, db, "guest~old"))
 	require.Equal(t, "a\uFFFDb", must(db.UserByID(ctx, 2)).Card.Name)
-	require.Equal(t, presence.Access{Suspended: true, NotBefore: now, Lockouts: 2}, must(db.UserByID(ctx, 2)).Access)
+	require.Equal(t, model.Access{Suspended: true, NotBefore: now, Lockouts: 2}, must(db.UserByID(ctx, 2)).Access)
 	events, waiting, err := db.Waiting(ctx, 0, 10)
 	require.NoError(t, err)
 	require.Len(t, events, 1)

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
@@ -42,11 +43,11 @@ func TestAnOvertakenShareDoesNotUndoAHideWhateverTheClocks(t *testing.T) {
 		for i := range 10 { // the node learns how far its clock is off
 			must(skewed.SetAll(accepted(ctx, skew), newUser(t, db, fmt.Sprint("u", int64(skew), "-", i)), presence.None, 0, nil))
 		}
-		for i, share := range []presence.Share{{}, {Until: inAnHour()}, {Mode: presence.Area}, {Mode: presence.None, Until: inAnHour()}} {
+		for i, share := range []model.Share{{}, {Until: inAnHour()}, {Mode: presence.Area}, {Mode: presence.None, Until: inAnHour()}} {
 			ann := newUser(t, db, fmt.Sprint("ann", int64(skew), "-", i))
 			must(skewed.SetAll(accepted(ctx, skew), ann, presence.None, 0, nil))
 			require.ErrorIs(t, errOf(db.SetAll(earlier, ann, share.Mode, share.Until, new(presence.Exact))), fence.ErrReplaced, "%v %+v", skew, share)
-			require.Equal(t, presence.Share{Mode: presence.None}, must(db.UserByID(ctx, ann)).All)
+			require.Equal(t, model.Share{Mode: presence.None}, must(db.UserByID(ctx, ann)).All)
 			<-time.After(5 * time.Millisecond)
 			require.NoError(t, errOf(db.SetAll(accepted(ctx, 0), ann, presence.Exact, 0, nil)), "a new choice")
 		}
@@ -93,7 +94,7 @@ func randomChoice(random *rand.Rand, a, b presence.UserID) racedChoice {
 			return errOf(db.SetShare(ctx, a, b, mode, until, new(presence.Exact)))
 		}},
 		{query: "SELECT count(*) FROM sos" + of, want: on, run: func(ctx context.Context, db *DB) error {
-			return errOf(db.SetSOS(ctx, &presence.Observation{User: a, On: on == 1}, store.AlertRules{Now: now}))
+			return errOf(db.SetSOS(ctx, &model.Observation{User: a, On: on == 1}, store.AlertRules{Now: now}))
 		}},
 		{query: "SELECT count(*) FROM meeting" + of + " AND until <> 0", want: on, run: func(ctx context.Context, db *DB) error {
 			return errOf(db.OptIn(ctx, a, store.OptIn{Until: until}))
@@ -101,8 +102,8 @@ func randomChoice(random *rand.Rand, a, b presence.UserID) racedChoice {
 		{query: "SELECT hidden FROM stay" + of, want: on, run: func(ctx context.Context, db *DB) error {
 			return errOf(db.HideIn(ctx, "r", a, on == 1, now))
 		}},
-		{refused: presence.ErrPool, run: func(ctx context.Context, db *DB) error {
-			return errOf(db.OptIn(ctx, a, store.OptIn{MeetingChange: presence.MeetingChange{Until: 9}, Check: func(presence.Meeting) error { return presence.ErrPool }}))
+		{refused: model.ErrPool, run: func(ctx context.Context, db *DB) error {
+			return errOf(db.OptIn(ctx, a, store.OptIn{MeetingChange: model.MeetingChange{Until: 9}, Check: func(model.Meeting) error { return model.ErrPool }}))
 		}},
 	}
 	return all[random.IntN(len(all))]

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/presence"
@@ -126,7 +127,7 @@ func TestG3_FrozenHolderIsEvicted(t *testing.T) {
 			r.locked(func() { r.trigger, r.withheld = "Freeze", withheld })
 			failed := make(chan error, 1)
 			go func() {
-				_, err := frozen.SetCard(t.Context(), ann, presence.CardChange{Name: new("Freeze")})
+				_, err := frozen.SetCard(t.Context(), ann, model.CardChange{Name: new("Freeze")})
 				failed <- err
 			}()
 			eventually(t, func() bool { return connections(db, frozen, "backend_xid IS NOT NULL") == 1 })
@@ -204,7 +205,7 @@ func TestBlackHoleIsUnavailableAndHeals(t *testing.T) {
 	ctx, db := t.Context(), open(t, r.url, Options{Timeout: 3 * time.Second})
 	ann := newUser(t, db, "ann")
 	calls := []func() error{
-		func() error { _, err := db.SetCard(ctx, ann, presence.CardChange{Name: new("Freeze")}); return err },
+		func() error { _, err := db.SetCard(ctx, ann, model.CardChange{Name: new("Freeze")}); return err },
 		func() error { _, err := db.Friends(ctx, ann); return err },
 		func() error { return db.Append(ctx, fixes(ann, 0, 1)) },
 		func() error { return db.Ping(ctx) },

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
@@ -39,7 +40,7 @@ func TestAWriteWithTooFewOwnersFails(t *testing.T) {
 
 	require.ErrorContains(t, errOf(without(1).Do(ctx, store.Block, ann, bob, now)), "INSERT on blocked lacks the lock: user 2")
 	require.ErrorContains(t, errOf(without(0).SetAll(ctx, ann, presence.None, 0, nil)), "UPDATE on user lacks the lock: user 1")
-	require.ErrorContains(t, without(0).SavePlace(ctx, ann, 0, presence.Place{}), "INSERT on place lacks the lock: user 1")
+	require.ErrorContains(t, without(0).SavePlace(ctx, ann, 0, model.Place{}), "INSERT on place lacks the lock: user 1")
 	_, _, err = without(0).Ensure(ctx, "cy", now)
 	require.ErrorContains(t, err, "INSERT on user lacks the lock: name")
 	for index, lock := range []string{"user 2", "room 1"} {
@@ -121,7 +122,7 @@ func TestAnSOSWaitsOnlyForItsOwnLocks(t *testing.T) {
 		awaitBlocked(t, db, "advisory", 1)
 		call, cancel := context.WithTimeout(ctx, 20*time.Second)
 		sos := inBackground(func() error {
-			return errOf(db.SetSOS(call, &presence.Observation{User: ana, On: true}, store.AlertRules{Now: now}))
+			return errOf(db.SetSOS(call, &model.Observation{User: ana, On: true}, store.AlertRules{Now: now}))
 		})
 		<-time.After(200 * time.Millisecond)
 		must(brief.Exec(ctx, "ROLLBACK"))
@@ -144,7 +145,7 @@ func TestAnSOSReachesMoreFriendsThanAWriteCanLock(t *testing.T) {
 		INSERT INTO push_subscription (id, "user", device, endpoint, p256dh, auth, created, service) SELECT public, id, '', '', '', '', 1, '' FROM "user"`, friends))
 	holdUser(t, address, db, ann+1)
 	for i, on := range []bool{true, false} {
-		require.Equal(t, friends, must(db.SetSOS(ctx, &presence.Observation{User: ann, On: on}, store.AlertRules{Now: now, Push: true})))
+		require.Equal(t, friends, must(db.SetSOS(ctx, &model.Observation{User: ann, On: on}, store.AlertRules{Now: now, Push: true})))
 		require.Equal(t, (i+1)*friends, number(t, address, "SELECT count(*) FROM push_message"))
 	}
 }
@@ -156,7 +157,7 @@ func TestWaitingCountsEventsWhoseWebhookWasLocked(t *testing.T) {
 	ann, bob := newUser(t, db, "ann"), newUser(t, db, "bob")
 	require.NoError(t, db.Subscribe(ctx, hooks, now))
 	publish := func(near bool) {
-		must(db.Publish(ctx, []*presence.Transition{{User: ann, Friend: bob, Near: near, At: now}}, 100))
+		must(db.Publish(ctx, []*model.Transition{{User: ann, Friend: bob, Near: near, At: now}}, 100))
 	}
 	requireWaiting := func(want, inColumn int) []store.Event {
 		t.Helper()

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/presence"
@@ -31,7 +32,7 @@ func TestG6_StalledLoginsLeaveConnectionsForChoices(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	require.NoError(t, errOf(db.User(ctx, "ann")))
-	require.NoError(t, errOf(db.SetSOS(ctx, &presence.Observation{User: ann, On: true}, store.AlertRules{Now: now})))
+	require.NoError(t, errOf(db.SetSOS(ctx, &model.Observation{User: ann, On: true}, store.AlertRules{Now: now})))
 	require.NoError(t, errOf(db.SetAll(ctx, ann, presence.None, 0, nil)))
 }
 
@@ -45,7 +46,7 @@ func TestG6_ALockedUserLeavesAConnectionForOthers(t *testing.T) {
 			ann, bob, cy := newUser(t, db, "ann"), newUser(t, db, "bob"), newUser(t, db, "cy")
 			must(db.Do(ctx, store.Befriend, ann, bob, now))
 			sos := func(ctx context.Context, id presence.UserID) error {
-				return errOf(db.SetSOS(ctx, &presence.Observation{User: id, On: true}, store.AlertRules{Now: now}))
+				return errOf(db.SetSOS(ctx, &model.Observation{User: id, On: true}, store.AlertRules{Now: now}))
 			}
 			holder := holdUser(t, address, db, cy)
 			stuck := []chan error{
@@ -53,7 +54,7 @@ func TestG6_ALockedUserLeavesAConnectionForOthers(t *testing.T) {
 				inBackground(func() error { return sos(ctx, cy) }),
 			}
 			for range size {
-				stuck = append(stuck, inBackground(func() error { return db.SavePlace(ctx, cy, 0, presence.Place{}) }))
+				stuck = append(stuck, inBackground(func() error { return db.SavePlace(ctx, cy, 0, model.Place{}) }))
 			}
 			require.Greater(t, len(stuck), cap(db.waiters), "some writers must wait without a connection")
 			awaitBlocked(t, db, "advisory", cap(db.waiters))
@@ -63,7 +64,7 @@ func TestG6_ALockedUserLeavesAConnectionForOthers(t *testing.T) {
 			require.NoError(t, errOf(db.User(call, "ann")))
 			require.NoError(t, sos(call, ann))
 			require.NoError(t, errOf(db.SetAll(call, ann, presence.None, 0, nil)))
-			require.NoError(t, db.SavePlace(call, ann, 0, presence.Place{}))
+			require.NoError(t, db.SavePlace(call, ann, 0, model.Place{}))
 
 			awaitBlocked(t, db, "advisory", cap(db.waiters)) // the other writers have not joined them
 			for _, result := range stuck {
@@ -90,8 +91,8 @@ func TestG6_TheErasureOfALockedUserDelaysNoOthers(t *testing.T) {
 
 	call, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	require.NoError(t, db.SavePlace(call, ann, 0, presence.Place{}))
-	require.NoError(t, errOf(db.SetSOS(call, &presence.Observation{User: ann, On: true}, store.AlertRules{Now: now})))
+	require.NoError(t, db.SavePlace(call, ann, 0, model.Place{}))
+	require.NoError(t, errOf(db.SetSOS(call, &model.Observation{User: ann, On: true}, store.AlertRules{Now: now})))
 	must(holder.Exec(ctx, "ROLLBACK"))
 	require.NoError(t, <-erased)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/storetest"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
@@ -86,7 +87,7 @@ func TestG3_FrozenHolderIsEvictedThroughAPooler(t *testing.T) {
 	frozen, db := open(t, r.url, patient), open(t, address, Options{Timeout: time.Minute})
 	ann := newUser(t, db, "ann")
 	r.locked(func() { r.trigger = "Freeze" })
-	go func() { _, _ = frozen.SetCard(t.Context(), ann, presence.CardChange{Name: new("Freeze")}) }()
+	go func() { _, _ = frozen.SetCard(t.Context(), ann, model.CardChange{Name: new("Freeze")}) }()
 	eventually(t, func() bool { return connections(db, frozen, "backend_xid IS NOT NULL") == 1 })
 	require.Empty(t, must(db.SetAll(t.Context(), ann, presence.None, 0, nil)).Card.Name)
 }

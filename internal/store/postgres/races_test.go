@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/presence"
@@ -42,7 +43,7 @@ func (r *rivals) count(from string, args ...any) (n int) {
 	return must(n, err)
 }
 
-func (r *rivals) createRoom(ctx context.Context, db *DB, suffix string, capacity int) (presence.Room, error) {
+func (r *rivals) createRoom(ctx context.Context, db *DB, suffix string, capacity int) (model.Room, error) {
 	room, _, err := db.CreateRoom(ctx, store.NewRoom{
 		ID: presence.RoomID(r.name + suffix), Owner: r.a, Open: true, Here: true, Capacity: capacity, Until: now + 1,
 	}, now)
@@ -119,7 +120,7 @@ func raceFriendLimit(t *testing.T, r *rivals) {
 func raceUpdates(t *testing.T, r *rivals) {
 	ctx, db := t.Context(), r.dbs[0]
 	require.NoError(t, r.race(func(i int, db *DB) error {
-		return errOf(db.SetCard(ctx, r.a, [...]presence.CardChange{{Name: new("Ann")}, {Color: new("#112233")}}[i]))
+		return errOf(db.SetCard(ctx, r.a, [...]model.CardChange{{Name: new("Ann")}, {Color: new("#112233")}}[i]))
 	}))
 	require.Equal(t, presence.Card{Name: "Ann", Color: "#112233"}, must(db.UserByID(ctx, r.a)).Card)
 
@@ -155,19 +156,19 @@ func raceCapacity(t *testing.T, r *rivals) {
 	require.Equal(t, 2, r.count("stay WHERE room = $1", room.Key))
 
 	must(r.dbs[0].pool.Exec("INSERT INTO invite (room, secret, role, until) SELECT $1, "+dialect.RandomID+", 0, $2 FROM generate_series(2, $3)",
-		room.Key, now+1, presence.MaxInvites))
+		room.Key, now+1, model.MaxInvites))
 	require.ErrorIs(t, r.race(func(i int, db *DB) error {
 		return db.Invite(t.Context(), room.ID, r.a, store.Invite{Secret: sha256.Sum256(fmt.Append(nil, r.name, i))}, now)
 	}), store.ErrFull)
-	require.Equal(t, presence.MaxInvites, r.count("invite WHERE room = $1", room.Key))
+	require.Equal(t, model.MaxInvites, r.count("invite WHERE room = $1", room.Key))
 }
 
 func raceRoomQuota(t *testing.T, r *rivals) {
-	for i := range presence.MaxRooms - 1 {
+	for i := range model.MaxRooms - 1 {
 		must(r.createRoom(t.Context(), r.dbs[0], fmt.Sprint("-", i), 2))
 	}
 	require.ErrorIs(t, r.race(func(i int, db *DB) error { return errOf(r.createRoom(t.Context(), db, fmt.Sprint("last", i), 2)) }), store.ErrTooMany)
-	require.Equal(t, presence.MaxRooms, r.count("room WHERE owner = $1", r.a))
+	require.Equal(t, model.MaxRooms, r.count("room WHERE owner = $1", r.a))
 }
 
 func raceInheritance(t *testing.T, r *rivals) {
@@ -195,7 +196,7 @@ func raceErase(t *testing.T, r *rivals) {
 	must(db.pool.Exec(`CREATE OR REPLACE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.05); RETURN NULL; END'`))
 	for table, write := range map[string]func(presence.UserID) error{
 		"history_fresh_1": func(id presence.UserID) error { return db.Append(ctx, fixes(id, 0, 5)) },
-		"place":           func(id presence.UserID) error { return exceptNotFound(db.SavePlace(ctx, id, 0, presence.Place{})) },
+		"place":           func(id presence.UserID) error { return exceptNotFound(db.SavePlace(ctx, id, 0, model.Place{})) },
 		"tracker":         func(id presence.UserID) error { return db.SaveTrackers(ctx, []store.Tracker{{User: id}}) },
 	} {
 		id := newUser(t, db, r.name+table)
@@ -217,7 +218,7 @@ func raceEnqueueAndSettle(t *testing.T, r *rivals) {
 			if i == 0 {
 				return db.Settle(t.Context(), 0, sent, nil)
 			}
-			return errOf(db.Publish(t.Context(), []*presence.Transition{{User: r.a, Friend: r.b, Near: n%2 == 0, At: now}}, 100))
+			return errOf(db.Publish(t.Context(), []*model.Transition{{User: r.a, Friend: r.b, Near: n%2 == 0, At: now}}, 100))
 		}))
 		var err error
 		sent, _, err = r.dbs[0].Waiting(t.Context(), 0, 10)
@@ -231,7 +232,7 @@ func raceEnqueueAndSettle(t *testing.T, r *rivals) {
 func raceSingleRows(t *testing.T, r *rivals) {
 	var held [2]bool
 	var secrets [2][]byte
-	var sessions [2]presence.Session
+	var sessions [2]model.Session
 	require.NoError(t, r.race(func(i int, db *DB) error {
 		held[i] = must(db.Lease(t.Context(), r.name, db.id, time.Hour))
 		secrets[i] = must(db.Secret(t.Context(), r.name, []byte(db.id)))

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -33,7 +34,7 @@ type racedStore interface {
 // replayIDs translates the ids of a race to those of its replay. During the race it is nil.
 type replayIDs struct {
 	users [1000]presence.UserID
-	rooms [1000]presence.RoomKey
+	rooms [1000]model.RoomKey
 }
 
 func (ids *replayIDs) user(id presence.UserID) presence.UserID {
@@ -43,7 +44,7 @@ func (ids *replayIDs) user(id presence.UserID) presence.UserID {
 	return ids.users[id]
 }
 
-func (ids *replayIDs) room(key presence.RoomKey) presence.RoomKey {
+func (ids *replayIDs) room(key model.RoomKey) model.RoomKey {
 	if ids == nil {
 		return key
 	}
@@ -65,7 +66,7 @@ type draw struct {
 	ctx    context.Context
 	a, b   store.User
 	room   presence.RoomID
-	key    presence.RoomKey // of room before the operation; 0 = there was none
+	key    model.RoomKey // of room before the operation; 0 = there was none
 	on     bool
 	mode   presence.Mode
 	unique presence.Millis
@@ -118,21 +119,21 @@ func (d *draw) ofAccounts() []operation {
 	all := []operation{
 		{name: "share", run: func(db racedStore, ids *replayIDs) (any, error) {
 			f, err := db.SetShare(d.ctx, ids.user(d.a.ID), ids.user(d.b.ID), d.mode, 0, nil)
-			return [...]presence.Share{f.Mine, f.Theirs}, err
+			return [...]model.Share{f.Mine, f.Theirs}, err
 		}},
 		{name: "share with all", run: func(db racedStore, ids *replayIDs) (any, error) {
 			u, err := db.SetAll(d.ctx, ids.user(d.a.ID), d.mode, 0, nil)
 			return u.Card, err
 		}},
 		{name: "card", run: func(db racedStore, ids *replayIDs) (any, error) {
-			s, err := db.SetCard(d.ctx, ids.user(d.a.ID), presence.CardChange{Name: new(fmt.Sprint(int64(d.unique)))})
+			s, err := db.SetCard(d.ctx, ids.user(d.a.ID), model.CardChange{Name: new(fmt.Sprint(int64(d.unique)))})
 			return [...]int{len(s.Viewers), len(s.Stays)}, err
 		}},
 	}
 	for _, op := range []store.Op{store.Befriend, store.Befriend, store.Befriend, store.Request, store.Request, store.Accept, store.Remove, store.Block, store.Unblock, store.Unblock} {
 		all = append(all, operation{name: fmt.Sprint("pair ", op), run: func(db racedStore, ids *replayIDs) (any, error) {
 			out, err := db.Do(ending.Restore(d.ctx), op, ids.user(d.a.ID), ids.user(d.b.ID), now)
-			out.A, out.B = presence.Friendship{Mine: out.A.Mine}, presence.Friendship{Mine: out.B.Mine}
+			out.A, out.B = model.Friendship{Mine: out.A.Mine}, model.Friendship{Mine: out.B.Mine}
 			return out, err
 		}})
 	}
@@ -141,52 +142,52 @@ func (d *draw) ofAccounts() []operation {
 
 func (d *draw) ofAlerts() []operation {
 	rules := store.AlertRules{Now: now, Push: true, MaxWaiting: 1 << 20, KeepArrivals: true}
-	home := presence.Geofence{ID: "home", Radius: 100}
+	home := model.Geofence{ID: "home", Radius: 100}
 	arrive := operation{name: "arrive", run: func(db racedStore, ids *replayIDs) (any, error) {
 		w, err := db.Watchlist(d.ctx, ids.user(d.a.ID))
 		if err != nil || len(w.Fences) == 0 || w.Fences[0].ID != home.ID {
 			return nil, exceptNotFound(err) // like Observe, if the user is erased after this read
 		}
-		return nil, db.Observe(d.ctx, []*presence.Observation{{
-			Kind: presence.PlaceAlert, User: ids.user(d.a.ID), Place: home.ID, Rev: w.Fences[0].Rev, On: d.on, TS: d.unique, AsOf: laterThanAll, Everywhere: true,
+		return nil, db.Observe(d.ctx, []*model.Observation{{
+			Kind: model.PlaceAlert, User: ids.user(d.a.ID), Place: home.ID, Rev: w.Fences[0].Rev, On: d.on, TS: d.unique, AsOf: laterThanAll, Everywhere: true,
 		}}, rules)
 	}}
 	return []operation{
 		arrive, arrive,
 		{name: "home", run: func(db racedStore, ids *replayIDs) (any, error) { // never deleted, so that its Rev stays valid
-			_, created, err := db.PutGeofence(d.ctx, ids.user(d.a.ID), home, &presence.Fence{}, now)
+			_, created, err := db.PutGeofence(d.ctx, ids.user(d.a.ID), home, &model.Fence{}, now)
 			return created, err
 		}},
 		{name: "work", run: func(db racedStore, ids *replayIDs) (any, error) {
 			if !d.on {
 				return nil, db.DeleteGeofence(d.ctx, ids.user(d.a.ID), "work")
 			}
-			_, created, err := db.PutGeofence(d.ctx, ids.user(d.a.ID), presence.Geofence{ID: "work", Radius: 100}, &presence.Fence{}, now)
+			_, created, err := db.PutGeofence(d.ctx, ids.user(d.a.ID), model.Geofence{ID: "work", Radius: 100}, &model.Fence{}, now)
 			return created, err
 		}},
 		{name: "offer", run: func(db racedStore, ids *replayIDs) (any, error) {
-			return nil, db.SetOffer(d.ctx, ids.user(d.a.ID), []presence.PlaceID{"home", "work"}[d.mode%2], d.b.Public, d.on)
+			return nil, db.SetOffer(d.ctx, ids.user(d.a.ID), []model.PlaceID{"home", "work"}[d.mode%2], d.b.Public, d.on)
 		}},
 		{name: "choose", run: func(db racedStore, ids *replayIDs) (any, error) {
-			return nil, db.Choose(d.ctx, ids.user(d.a.ID), presence.AlertChoice{Friend: d.b.Public, Near: d.on, Places: d.on})
+			return nil, db.Choose(d.ctx, ids.user(d.a.ID), model.AlertChoice{Friend: d.b.Public, Near: d.on, Places: d.on})
 		}},
 		{name: "approach", run: func(db racedStore, ids *replayIDs) (any, error) {
-			return nil, db.Observe(d.ctx, []*presence.Observation{{Kind: presence.NearAlert, User: ids.user(d.a.ID), Friend: ids.user(d.b.ID), On: d.on, TS: now}}, rules)
+			return nil, db.Observe(d.ctx, []*model.Observation{{Kind: model.NearAlert, User: ids.user(d.a.ID), Friend: ids.user(d.b.ID), On: d.on, TS: now}}, rules)
 		}},
 		{name: "sos", run: func(db racedStore, ids *replayIDs) (any, error) {
-			return db.SetSOS(d.ctx, &presence.Observation{User: ids.user(d.a.ID), On: d.on}, rules)
+			return db.SetSOS(d.ctx, &model.Observation{User: ids.user(d.a.ID), On: d.on}, rules)
 		}},
 		{name: "subscribe", run: func(db racedStore, ids *replayIDs) (any, error) { // it may take the id from another user
 			return nil, db.AddPushSubscription(d.ctx, store.PushSubscription{ID: string(d.b.Public), User: ids.user(d.a.ID)}, now)
 		}},
 		{name: "transition", run: func(db racedStore, ids *replayIDs) (any, error) {
-			return db.Publish(d.ctx, []*presence.Transition{{User: ids.user(d.a.ID), Friend: ids.user(d.b.ID), Near: d.on, At: now}}, rules.MaxWaiting)
+			return db.Publish(d.ctx, []*model.Transition{{User: ids.user(d.a.ID), Friend: ids.user(d.b.ID), Near: d.on, At: now}}, rules.MaxWaiting)
 		}},
 	}
 }
 
 func (d *draw) createRoom() operation {
-	var raced presence.RoomKey
+	var raced model.RoomKey
 	return operation{name: "create", run: func(db racedStore, ids *replayIDs) (any, error) {
 		room, _, err := db.CreateRoom(d.ctx, store.NewRoom{ID: d.room, Owner: ids.user(d.a.ID), Open: true, Capacity: 3, Until: now + 1, Here: d.mode == presence.Exact, Keep: true}, now)
 		if ids == nil {
@@ -204,7 +205,7 @@ func (d *draw) ofRooms() []operation {
 		return [...]any{s.Name, s.Hidden}, err
 	}}
 	position := operation{name: "position", run: func(db racedStore, ids *replayIDs) (any, error) {
-		return nil, db.SaveRoomPositions(d.ctx, []*presence.KeptPosition{{
+		return nil, db.SaveRoomPositions(d.ctx, []*model.KeptPosition{{
 			Room: ids.room(d.key), User: ids.user(d.a.ID), Rev: laterThanAll, Taken: d.unique, Exact: &presence.Position{TS: d.unique},
 		}})
 	}}

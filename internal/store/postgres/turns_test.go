@@ -7,6 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
@@ -122,7 +123,7 @@ func TestG3_AFrozenReservationIsEvicted(t *testing.T) {
 			const reservations = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND classid = 'counter'::regclass"
 			const sessionLocks = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND classid = 'rev_reserved'::regclass"
 			r.locked(func() { r.trigger = "Freeze" })
-			failed := inBackground(func() error { return errOf(frozen.SetCard(ctx, ann, presence.CardChange{Name: new("Freeze")})) })
+			failed := inBackground(func() error { return errOf(frozen.SetCard(ctx, ann, model.CardChange{Name: new("Freeze")})) })
 			eventually(t, func() (stopped bool) {
 				r.locked(func() { stopped = r.frozen })
 				return stopped

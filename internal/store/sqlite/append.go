@@ -4,12 +4,12 @@ import (
 	"context"
 	"database/sql"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Append implements store.History.
-func (db *DB) Append(ctx context.Context, batches []*presence.Batch) error {
+func (db *DB) Append(ctx context.Context, batches []*model.Batch) error {
 	if err := db.acquireRoom(ctx); err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (db *DB) replay(ctx context.Context, q queryer, after int64) error {
 
 // news returns the rows of batches that are not in the store, each once, in
 // their order.
-func (db *DB) news(ctx context.Context, batches []*presence.Batch) ([]row, error) {
+func (db *DB) news(ctx context.Context, batches []*model.Batch) ([]row, error) {
 	h := &db.history
 	total := 0
 	for _, b := range batches {

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -29,14 +30,14 @@ func newLoad(users int) *load {
 	return &load{random: rand.New(rand.NewPCG(1, 2)), seqs: make([]uint64, users), ts: 1_760_000_000_000}
 }
 
-func (l *load) group(rows int) []*presence.Batch {
-	group := make([]*presence.Batch, rows)
+func (l *load) group(rows int) []*model.Batch {
+	group := make([]*model.Batch, rows)
 	for i := range group {
 		u := l.random.IntN(len(l.seqs))
 		l.seqs[u]++
-		group[i] = &presence.Batch{
+		group[i] = &model.Batch{
 			User: presence.UserID(u + 1), Device: "default",
-			Fixes: []presence.Fix{{
+			Fixes: []model.Fix{{
 				At:  geo.Point{Lat: l.random.Int32N(900_000_000), Lng: l.random.Int32N(1_800_000_000)},
 				Seq: l.seqs[u], TS: l.ts - presence.Millis(l.random.IntN(200)), Sent: l.ts,
 				Accuracy: 12, Altitude: presence.Unset(), Speed: 1.4, Heading: 270, Battery: 0.8,

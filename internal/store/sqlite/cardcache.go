@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -22,7 +23,7 @@ type cardCache struct {
 }
 
 // get returns the cards that are not empty, if all users are cached.
-func (c *cardCache) get(users []presence.PublicID) (people []presence.Person, ok bool) {
+func (c *cardCache) get(users []presence.PublicID) (people []model.Person, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i, user := range users {
@@ -31,7 +32,7 @@ func (c *cardCache) get(users []presence.PublicID) (people []presence.Person, ok
 			return nil, false
 		}
 		if card != (presence.Card{}) && !slices.Contains(users[:i], user) {
-			people = append(people, presence.Person{User: user, Card: card})
+			people = append(people, model.Person{User: user, Card: card})
 		}
 	}
 	return people, true
@@ -67,7 +68,7 @@ func (db *DB) ArrivalOf(ctx context.Context, public presence.PublicID) (store.Ar
 }
 
 // Cards implements store.Users.
-func (db *DB) Cards(ctx context.Context, users []presence.PublicID) ([]presence.Person, error) {
+func (db *DB) Cards(ctx context.Context, users []presence.PublicID) ([]model.Person, error) {
 	if cache := db.cards.Load(); cache != nil && ctx.Err() == nil && !db.isClosing() {
 		if people, ok := cache.get(users); ok {
 			return people, nil

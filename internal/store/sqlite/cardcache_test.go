@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -14,7 +15,7 @@ func TestCardCache_FollowsWrites(t *testing.T) {
 	db, ctx := openNew(t, Options{}), t.Context()
 	u, _, err := db.Ensure(ctx, "alice", 1)
 	require.NoError(t, err)
-	expect := func(want ...presence.Person) {
+	expect := func(want ...model.Person) {
 		t.Helper()
 		for range 2 { // before and after a login has cached the card
 			got, err := db.Cards(ctx, []presence.PublicID{"alice"})
@@ -24,9 +25,9 @@ func TestCardCache_FollowsWrites(t *testing.T) {
 		}
 	}
 	expect()
-	_, err = db.SetCard(ctx, u.ID, presence.CardChange{Name: new("Alice")})
+	_, err = db.SetCard(ctx, u.ID, model.CardChange{Name: new("Alice")})
 	require.NoError(t, err)
-	expect(presence.Person{User: "alice", Card: presence.Card{Name: "Alice"}})
+	expect(model.Person{User: "alice", Card: presence.Card{Name: "Alice"}})
 	_, err = db.Erase(ctx, u.ID)
 	require.NoError(t, err)
 	expect()
@@ -37,7 +38,7 @@ func TestCardCache_IsCurrentFromTheCommitOn(t *testing.T) {
 	db, ctx := openNew(t, Options{}), t.Context()
 	_, _, err := db.Ensure(ctx, "alice", 1)
 	require.NoError(t, err)
-	var got []presence.Person
+	var got []model.Person
 	write := sqlstore.Write{Lock: sqlstore.Accounts, Committed: func() { got, _ = db.Cards(ctx, []presence.PublicID{"alice"}) }}
 	require.NoError(t, backend{db}.Write(ctx, write, func(ctx context.Context, tx sqlstore.Tx) error {
 		if _, err := db.User(ctx, "alice"); err != nil {
@@ -46,5 +47,5 @@ func TestCardCache_IsCurrentFromTheCommitOn(t *testing.T) {
 		_, err := tx.ExecContext(ctx, "UPDATE user SET name = 'Alice'")
 		return err
 	}))
-	require.Equal(t, []presence.Person{{User: "alice", Card: presence.Card{Name: "Alice"}}}, got)
+	require.Equal(t, []model.Person{{User: "alice", Card: presence.Card{Name: "Alice"}}}, got)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -93,7 +94,7 @@ func TestCorruptHistoryLeavesFriendshipsServed(t *testing.T) {
 		require.NoError(t, db.Ping(t.Context()))
 		_, err := db.SetShare(t.Context(), ids[0], ids[1], presence.None, 0, nil)
 		require.NoError(t, err)
-		require.ErrorIs(t, db.Append(t.Context(), []*presence.Batch{testBatch(ids[0], 999)}), ErrDamaged)
+		require.ErrorIs(t, db.Append(t.Context(), []*model.Batch{testBatch(ids[0], 999)}), ErrDamaged)
 		_, err = db.Query(t.Context(), store.HistoryQuery{User: ids[0]})
 		require.ErrorIs(t, err, ErrDamaged)
 		_, err = db.Erase(t.Context(), ids[0])

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -18,7 +19,7 @@ func (db *DB) DeleteHistory(ctx context.Context, user presence.UserID, from, to 
 }
 
 // DeleteDeviceHistory implements store.DeviceHistoryDeleter.
-func (db *DB) DeleteDeviceHistory(ctx context.Context, user presence.UserID, device presence.DeviceID, from, to presence.Millis) error {
+func (db *DB) DeleteDeviceHistory(ctx context.Context, user presence.UserID, device model.DeviceID, from, to presence.Millis) error {
 	return db.deleteRange(ctx, deletedRange{user: user, device: &device, from: from, to: to})
 }
 

@@ -10,12 +10,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // aheadBatch has the rows from to to of testBatch, every third from a clock that is ahead.
-func aheadBatch(user presence.UserID, from, to int) []*presence.Batch {
-	b := &presence.Batch{User: user, Device: "the-device-to-look-for"}
+func aheadBatch(user presence.UserID, from, to int) []*model.Batch {
+	b := &model.Batch{User: user, Device: "the-device-to-look-for"}
 	for n := from; n < to; n++ {
 		f := testBatch(user, n).Fixes[0]
 		if n%3 == 0 {
@@ -23,7 +24,7 @@ func aheadBatch(user presence.UserID, from, to int) []*presence.Batch {
 		}
 		b.Fixes = append(b.Fixes, f)
 	}
-	return []*presence.Batch{b}
+	return []*model.Batch{b}
 }
 
 func timeOfRow(n int) presence.Millis { return testBatch(0, n).Fixes[0].TS }

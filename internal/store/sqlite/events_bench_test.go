@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -22,7 +23,7 @@ func BenchmarkEvents(b *testing.B) {
 		require.NoError(b, err)
 	}
 	require.NoError(b, db.Subscribe(b.Context(), []store.Webhook{{Name: "x", Near: true, Gone: true}}, 1))
-	transitions := make([]*presence.Transition, group)
+	transitions := make([]*model.Transition, group)
 	cpu := func() int64 {
 		var use syscall.Rusage
 		require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &use))
@@ -32,7 +33,7 @@ func BenchmarkEvents(b *testing.B) {
 	for b.Loop() {
 		for i := range transitions {
 			pair := n % (people * (people - 1))
-			transitions[i] = &presence.Transition{User: presence.UserID(1 + pair%people), Friend: presence.UserID(1 + (pair%people+1+pair/people)%people), Near: n/(people*(people-1))%2 == 0, Distance: 10, At: presence.Millis(n)}
+			transitions[i] = &model.Transition{User: presence.UserID(1 + pair%people), Friend: presence.UserID(1 + (pair%people+1+pair/people)%people), Near: n/(people*(people-1))%2 == 0, Distance: 10, At: presence.Millis(n)}
 			n++
 		}
 		made, err := db.Publish(b.Context(), transitions, 1_000_000)

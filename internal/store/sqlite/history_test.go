@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
 	"github.com/kith-nearby/kith/presence"
@@ -56,7 +57,7 @@ func fillRuns(t *testing.T, db *DB, users, rows int) (ids []presence.UserID) {
 		ids = append(ids, u.ID)
 	}
 	for n := 0; n < rows; n += 10 {
-		var group []*presence.Batch
+		var group []*model.Batch
 		for i := n; i < n+10; i++ {
 			group = append(group, testBatch(ids[i%users], i+1))
 		}
@@ -203,7 +204,7 @@ func TestS6_NothingIsLeftInTheFiles(t *testing.T) {
 	for n := range 200 {
 		b := testBatch(u.ID, n)
 		b.Device = "the-device-to-look-for"
-		require.NoError(t, db.Append(t.Context(), []*presence.Batch{b}))
+		require.NoError(t, db.Append(t.Context(), []*model.Batch{b}))
 	}
 	secret := binary.LittleEndian.AppendUint32(nil, secretLat)
 	found := func(what []byte) bool {
@@ -252,7 +253,7 @@ func TestFullDiskIsSaidAndSurvived(t *testing.T) {
 	n := 100
 	var err error
 	for range 500 {
-		if err = db.Append(t.Context(), []*presence.Batch{testBatch(ids[0], n+1)}); err != nil {
+		if err = db.Append(t.Context(), []*model.Batch{testBatch(ids[0], n+1)}); err != nil {
 			break
 		}
 		n++
@@ -263,9 +264,9 @@ func TestFullDiskIsSaidAndSurvived(t *testing.T) {
 	require.Equal(t, n-50, countRows(t, db, ids[0]), "what was acknowledged, and no more")
 	limit(pages + 10_000)
 	require.Eventually(t, func() bool {
-		return db.Append(t.Context(), []*presence.Batch{testBatch(ids[0], n+1)}) == nil
+		return db.Append(t.Context(), []*model.Batch{testBatch(ids[0], n+1)}) == nil
 	}, patience, 50*time.Millisecond, "with space again it goes on by itself")
-	require.NoError(t, db.Append(t.Context(), []*presence.Batch{testBatch(ids[0], n+1)}))
+	require.NoError(t, db.Append(t.Context(), []*model.Batch{testBatch(ids[0], n+1)}))
 	require.Equal(t, n+1-50, countRows(t, db, ids[0]))
 }
 
@@ -284,7 +285,7 @@ func TestS4_CommitInDoubt(t *testing.T) {
 		db.history.unsure = true
 		return err
 	}))
-	require.NoError(t, db.Append(t.Context(), []*presence.Batch{testBatch(ids[0], 11), testBatch(ids[0], 12), testBatch(ids[0], 13)}))
+	require.NoError(t, db.Append(t.Context(), []*model.Batch{testBatch(ids[0], 11), testBatch(ids[0], 12), testBatch(ids[0], 13)}))
 	require.Equal(t, 13, countRows(t, db, ids[0]))
 }
 
@@ -393,7 +394,7 @@ func TestQ7_DisplacedRowsAreKnownAfterARestart(t *testing.T) {
 			b := testBatch(ids[0], n+1000)
 			b.Fixes[0].Sent = b.Fixes[0].TS + 80_000
 			b.Fixes[0].TS += server
-			require.NoError(t, db.Append(t.Context(), []*presence.Batch{b}))
+			require.NoError(t, db.Append(t.Context(), []*model.Batch{b}))
 		}
 	}
 	send(db, 0)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -68,7 +69,7 @@ func TestImportCountsWhatItLeavesOut(t *testing.T) {
 	// Who was created by an import has a history like everybody else.
 	cyd, err := db.User(t.Context(), "cyd")
 	require.NoError(t, err)
-	require.NoError(t, db.Append(t.Context(), []*presence.Batch{testBatch(cyd.ID, 1)}))
+	require.NoError(t, db.Append(t.Context(), []*model.Batch{testBatch(cyd.ID, 1)}))
 	require.Equal(t, 1, countRows(t, db, cyd.ID))
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
@@ -28,12 +29,12 @@ const (
 	killGroup   = 37
 )
 
-func killBatch(i int) *presence.Batch {
+func killBatch(i int) *model.Batch {
 	user := presence.UserID(i*7919%killUsers + 1)
 	none := presence.Unset()
-	return &presence.Batch{
-		User: user, Device: presence.DeviceID(strconv.Itoa(i % killDevices)),
-		Fixes: []presence.Fix{{
+	return &model.Batch{
+		User: user, Device: model.DeviceID(strconv.Itoa(i % killDevices)),
+		Fixes: []model.Fix{{
 			At: geo.Point{Lat: int32(i)}, Seq: uint64(i),
 			TS:       presence.Millis(1_760_000_000_000 + i - i%5*300), // not in order
 			Accuracy: float32(i), Altitude: none, Speed: none, Heading: none, Battery: none,
@@ -41,7 +42,7 @@ func killBatch(i int) *presence.Batch {
 	}
 }
 
-func killGroupAt(first int) (group []*presence.Batch) {
+func killGroupAt(first int) (group []*model.Batch) {
 	for i := first; i < first+killGroup; i++ {
 		group = append(group, killBatch(i))
 	}

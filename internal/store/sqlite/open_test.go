@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -93,7 +94,7 @@ func TestReopenKeepsEverything(t *testing.T) {
 	for range 5 {
 		for range 50 {
 			n++
-			require.NoError(t, db.Append(t.Context(), []*presence.Batch{testBatch(a.ID, n)}))
+			require.NoError(t, db.Append(t.Context(), []*model.Batch{testBatch(a.ID, n)}))
 		}
 		require.NoError(t, db.Close())
 		db = openAt(t, path, tiny)
@@ -104,7 +105,7 @@ func TestReopenKeepsEverything(t *testing.T) {
 		// All of it again adds nothing, whether it stands in the log, in runs or
 		// was merged.
 		for i := range n {
-			require.NoError(t, db.Append(t.Context(), []*presence.Batch{testBatch(a.ID, i+1)}))
+			require.NoError(t, db.Append(t.Context(), []*model.Batch{testBatch(a.ID, i+1)}))
 		}
 		require.Equal(t, n, countRows(t, db, a.ID))
 	}
@@ -122,7 +123,7 @@ func TestMigrationFillsInTheirShares(t *testing.T) {
 	require.NoError(t, err)
 	_, err = db.SetShare(t.Context(), a.ID, b.ID, presence.Area, 1_760_000_000_000, nil)
 	require.NoError(t, err)
-	both := func() (all [2]presence.Friendship) {
+	both := func() (all [2]model.Friendship) {
 		for i, ids := range [][2]presence.UserID{{a.ID, b.ID}, {b.ID, a.ID}} {
 			all[i], err = db.Friend(t.Context(), ids[0], ids[1])
 			require.NoError(t, err)
@@ -171,9 +172,9 @@ func TestAnOlderSchemaKeepsTheTimesOfHiding(t *testing.T) {
 }
 
 // testBatch is the batch of one fix with number n.
-func testBatch(user presence.UserID, n int) *presence.Batch {
+func testBatch(user presence.UserID, n int) *model.Batch {
 	none := presence.Unset()
-	return &presence.Batch{User: user, Device: "d", Fixes: []presence.Fix{{
+	return &model.Batch{User: user, Device: "d", Fixes: []model.Fix{{
 		At: geo.Point{Lat: secretLat, Lng: int32(n)}, Seq: uint64(n), TS: presence.Millis(1_760_000_000_000 + n),
 		Accuracy: none, Altitude: none, Speed: none, Heading: none, Battery: none,
 	}}}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
 	"github.com/kith-nearby/kith/internal/work/job"
@@ -38,8 +39,8 @@ func (d difference) text(i int) string          { s, _ := d[i].(string); return 
 func (d difference) user(i int) presence.UserID { return presence.UserID(d.int(i)) }
 func (d difference) room(i int) presence.RoomID { return presence.RoomID(d.text(i)) }
 
-func (d difference) share(i int) presence.Share {
-	return presence.Share{Mode: presence.Mode(d.int(i)), Until: presence.Millis(d.int(i + 1)), Then: presence.Mode(d.int(i + 2))}
+func (d difference) share(i int) model.Share {
+	return model.Share{Mode: presence.Mode(d.int(i)), Until: presence.Millis(d.int(i + 1)), Then: presence.Mode(d.int(i + 2))}
 }
 
 // step finds one kind of difference and applies each. In query, :now is the time, and :user
@@ -152,7 +153,7 @@ func (r *reapplier) userSteps() []step {
 	}, {
 		"keys revoked", `SELECT user, device FROM main.device_key k WHERE user <= :user AND created <= :key
 			AND NOT EXISTS (SELECT 1 FROM old_device_key WHERE hash = k.hash)`,
-		func(d difference) error { return r.db.RevokeKey(r.ctx, d.user(0), presence.DeviceID(d.text(1))) },
+		func(d difference) error { return r.db.RevokeKey(r.ctx, d.user(0), model.DeviceID(d.text(1))) },
 	}, {
 		"sign-in invites used or cancelled", `SELECT hash FROM main.sign_in s WHERE user <= :user AND expires > :now
 			AND NOT EXISTS (SELECT 1 FROM old_sign_in WHERE hash = s.hash)`,
@@ -180,7 +181,7 @@ func (r *reapplier) userSteps() []step {
 	}, {
 		"names removed", "SELECT u.id FROM main.user u JOIN old_user o USING (public, created) WHERE u.id <= :user AND u.name <> '' AND o.name = ''",
 		func(d difference) error {
-			return errorOf(r.db.SetCard(r.ctx, d.user(0), presence.CardChange{Name: new(string)}))
+			return errorOf(r.db.SetCard(r.ctx, d.user(0), model.CardChange{Name: new(string)}))
 		},
 	}}
 }
@@ -338,7 +339,7 @@ func (r *reapplier) reduceShare(d difference) error {
 		return err
 	}
 	var table string
-	var was presence.Share
+	var was model.Share
 	if err := r.db.read.QueryRowContext(r.ctx, `SELECT 'friendship', mode, until, then_mode FROM friendship WHERE user = ?1 AND friend = ?2
 		UNION ALL SELECT 'kept', mode, until, then_mode FROM kept WHERE user = ?1 AND friend = ?2
 		UNION ALL SELECT 'barred', mode, until, then_mode FROM barred WHERE user = ?1 AND former = ?3 AND mode IS NOT NULL`,
@@ -363,25 +364,25 @@ func (r *reapplier) reduceShare(d difference) error {
 // tighten returns a share that from now on never reveals more than a or b, and whether it
 // differs from a. A share has only one end, so if the two have different ends, the period
 // between them may be merged with the first period at the tighter of their modes.
-func tighten(a, b presence.Share, now presence.Millis) (s presence.Share, changed bool) {
-	given := []presence.Share{a, b}
+func tighten(a, b model.Share, now presence.Millis) (s model.Share, changed bool) {
+	given := []model.Share{a, b}
 	a, b = a.From(now), b.From(now)
-	at := func(t presence.Millis) presence.Mode { return presence.Tighter(a.At(t), b.At(t)) }
+	at := func(t presence.Millis) presence.Mode { return model.Tighter(a.At(t), b.At(t)) }
 	first, last := max(now, min(a.Until, b.Until)), max(now, a.Until, b.Until)
 	if at(first) == at(last) {
-		s = presence.Share{Mode: at(now), Until: first, Then: at(last)}
+		s = model.Share{Mode: at(now), Until: first, Then: at(last)}
 	} else {
-		s = presence.Share{Mode: presence.Tighter(at(now), at(first)), Until: last, Then: at(last)}
+		s = model.Share{Mode: model.Tighter(at(now), at(first)), Until: last, Then: at(last)}
 	}
 	if s.Mode == s.Then {
-		s = presence.Share{Mode: s.Mode}
+		s = model.Share{Mode: s.Mode}
 	}
 	if s.Mode == presence.None && s.Until == 0 { // Then is the mode that is offered on unhiding
 		for _, from := range given {
 			if from.Mode != presence.None {
 				from.Then = from.Mode
 			}
-			s.Then = presence.Tighter(s.Then, from.Then)
+			s.Then = model.Tighter(s.Then, from.Then)
 		}
 	}
 	same := true

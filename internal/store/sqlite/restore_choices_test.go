@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Each case makes a choice, takes a backup, and then withdraws the choice. The query must give the same after a restore.
@@ -16,13 +16,13 @@ func TestRestore_KeepsWithdrawnChoices(t *testing.T) {
 	const now = restoreTime - 1000
 	optIn := func(name, card string, linger bool) func(*site) {
 		return func(s *site) {
-			s.ok(s.OptIn(s.ctx, s.id("ann"), store.OptIn{Now: now, Tick: now - 10, MeetingChange: presence.MeetingChange{Until: now + 1e6, Name: &name, Card: &card, Linger: &linger}}))
+			s.ok(s.OptIn(s.ctx, s.id("ann"), store.OptIn{Now: now, Tick: now - 10, MeetingChange: model.MeetingChange{Until: now + 1e6, Name: &name, Card: &card, Linger: &linger}}))
 		}
 	}
 	card := func(name, color string) func(*site) {
-		return func(s *site) { s.ok(s.SetCard(s.ctx, s.id("ann"), presence.CardChange{Name: &name, Color: &color})) }
+		return func(s *site) { s.ok(s.SetCard(s.ctx, s.id("ann"), model.CardChange{Name: &name, Color: &color})) }
 	}
-	alerts := func(c presence.AlertChoice) func(*site) {
+	alerts := func(c model.AlertChoice) func(*site) {
 		return func(s *site) { s.ok(s.ChooseForAll(s.ctx, s.id("ann"), c)) }
 	}
 	run := func(statement string) func(*site) {
@@ -36,7 +36,7 @@ func TestRestore_KeepsWithdrawnChoices(t *testing.T) {
 	}
 	place := func(name string, lat int32) func(*site) {
 		return func(s *site) {
-			s.ok(s.PutGeofence(s.ctx, s.id("ann"), presence.Geofence{ID: "p", Name: name, At: geo.Point{Lat: lat, Lng: 1}, Radius: 100}, new(presence.Fence), now))
+			s.ok(s.PutGeofence(s.ctx, s.id("ann"), model.Geofence{ID: "p", Name: name, At: geo.Point{Lat: lat, Lng: 1}, Radius: 100}, new(model.Fence), now))
 		}
 	}
 	do := func(op store.Op) func(*site) { return func(s *site) { s.do(op, "ann", "bob") } }
@@ -44,7 +44,7 @@ func TestRestore_KeepsWithdrawnChoices(t *testing.T) {
 		meeting = "SELECT concat_ws(' ', name, card, linger, instr(was_name || was_card, 'Ann')) FROM meeting"
 		choices = "SELECT concat_ws(' ', near, places, silent, battery) FROM alert_choice UNION ALL SELECT concat_ws(' ', near, places, silent, battery) FROM alert_default"
 	)
-	all := presence.AlertChoice{Near: true, Places: true, Silent: true, Battery: true}
+	all := model.AlertChoice{Near: true, Places: true, Silent: true, Battery: true}
 	for name, c := range map[string]struct {
 		before, after func(*site)
 		query         string
@@ -52,8 +52,8 @@ func TestRestore_KeepsWithdrawnChoices(t *testing.T) {
 		"card and linger removed":  {optIn("Kim", `{"a":1}`, true), optIn("Kim", "", false), meeting},
 		"alias and card replaced":  {optIn("Ann", `{"is":"Ann"}`, true), optIn("Kim", `{}`, true), "SELECT concat_ws(' ', name, card, linger) FROM meeting"},
 		"name replaced":            {card("Ann Lee", "#ff0000"), card("A", ""), "SELECT name || color FROM user"},
-		"alerts reduced":           {alerts(all), alerts(presence.AlertChoice{Places: true}), choices},
-		"alerts off":               {alerts(all), alerts(presence.AlertChoice{}), choices},
+		"alerts reduced":           {alerts(all), alerts(model.AlertChoice{Places: true}), choices},
+		"alerts off":               {alerts(all), alerts(model.AlertChoice{}), choices},
 		"place renamed and moved":  {place("Clinic", 1), place("Errand", 90_000), "SELECT concat_ws(' ', name, lat, lng, radius) FROM geofence"},
 		"room renamed and reduced": {room, run("UPDATE room SET name = '', capacity = 2"), "SELECT name || capacity FROM room"},
 		"pin moved":                {room, run("UPDATE spot SET lat = 7, name = 'Station'"), "SELECT lat || name FROM spot"},

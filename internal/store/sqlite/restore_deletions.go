@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -19,7 +20,7 @@ const maxDeletedRanges = 1000
 // deletedRange is a row of the table deleted_range.
 type deletedRange struct {
 	user     presence.UserID
-	device   *presence.DeviceID // nil = all
+	device   *model.DeviceID // nil = all
 	from, to presence.Millis
 }
 
@@ -67,7 +68,7 @@ func (r *reapplier) deletionSteps() []step {
 func (r *reapplier) deleteHistory(d difference) error {
 	deleted := deletedRange{user: d.user(0), from: presence.Millis(d.int(2)), to: presence.Millis(d.int(3))}
 	if d[1] != nil {
-		deleted.device = new(presence.DeviceID(d.text(1)))
+		deleted.device = new(model.DeviceID(d.text(1)))
 	}
 	progress := deletion{db: r.db, deletedRange: deleted}
 	if err := r.db.deleteRows(r.ctx, &progress); err != nil {

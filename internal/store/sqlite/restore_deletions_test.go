@@ -7,15 +7,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
-func (s *site) appendRows(user presence.PublicID, device presence.DeviceID, rows ...int) {
+func (s *site) appendRows(user presence.PublicID, device model.DeviceID, rows ...int) {
 	for _, n := range rows {
 		b := testBatch(s.id(user), n)
 		b.Device = device
-		s.ok(s.Append(s.ctx, []*presence.Batch{b}))
+		s.ok(s.Append(s.ctx, []*model.Batch{b}))
 	}
 }
 

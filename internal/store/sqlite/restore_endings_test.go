@@ -12,13 +12,14 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 )
 
 func (s *site) subscribe(user presence.PublicID, id, endpoint string) {
-	s.ok(s.AddPushSubscription(s.ctx, store.PushSubscription{ID: id, User: s.id(user), PushSubscription: presence.PushSubscription{Endpoint: endpoint}}, s.clock))
+	s.ok(s.AddPushSubscription(s.ctx, store.PushSubscription{ID: id, User: s.id(user), PushSubscription: model.PushSubscription{Endpoint: endpoint}}, s.clock))
 }
 
 func TestRestore_NamesThoseWhoseSOSItEnds(t *testing.T) {
@@ -26,7 +27,7 @@ func TestRestore_NamesThoseWhoseSOSItEnds(t *testing.T) {
 	s, ended := newSite(t, "safe", "calling"), new(ending.Report)
 	s.ctx = ending.WithReport(s.ctx, ended)
 	setSOS := func(user presence.PublicID, on bool) {
-		_, err := s.SetSOS(s.ctx, &presence.Observation{User: s.id(user), On: on}, store.AlertRules{Now: s.clock})
+		_, err := s.SetSOS(s.ctx, &model.Observation{User: s.id(user), On: on}, store.AlertRules{Now: s.clock})
 		s.ok(err)
 	}
 	setSOS("safe", true)
@@ -42,7 +43,7 @@ func TestRestore_LetsARetryStartTheSOSThatItEnds(t *testing.T) {
 	s := newSite(t, "ann")
 	press := func() {
 		ctx := fence.WithChoice(fence.New(time.Second, time.Now).Command(s.ctx, 0, func() bool { return false }), fence.Choice{Key: "phone#1", Read: time.Now()})
-		_, err := s.SetSOS(ctx, &presence.Observation{User: s.id("ann"), On: true}, store.AlertRules{Now: s.clock})
+		_, err := s.SetSOS(ctx, &model.Observation{User: s.id("ann"), On: true}, store.AlertRules{Now: s.clock})
 		s.ok(err)
 	}
 	press()

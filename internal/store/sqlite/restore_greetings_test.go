@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -83,5 +84,5 @@ func TestRestore_KeepsRefusalsOfIntroductions(t *testing.T) {
 	introduce()
 	offered, err := s.Introductions(s.ctx, s.id("bob"), 1)
 	s.ok(err)
-	require.Equal(t, []presence.Person{{User: "eve", Via: "ann"}}, offered)
+	require.Equal(t, []model.Person{{User: "eve", Via: "ann"}}, offered)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -14,10 +15,10 @@ func TestRestore_RevivesNoInviteAndAbandonsNoClaimedAccount(t *testing.T) {
 	s := newSite(t, "ann")
 	for _, browser := range []string{"lost", "laptop"} {
 		s.ok(s.AddSignIn(s.ctx, s.id("ann"), secretOf("first"), restoreTime+1))
-		s.ok(s.RedeemSignIn(s.ctx, secretOf("first"), secretOf(browser), presence.DeviceID(browser), s.clock))
+		s.ok(s.RedeemSignIn(s.ctx, secretOf("first"), secretOf(browser), model.DeviceID(browser), s.clock))
 	}
 	for user, browser := range map[string]string{"claimed": "laptop", "waiting": "laptop", "cancelled": "lost"} {
-		s.ok(s.AddMemberInvite(s.ctx, secretOf(browser), secretOf(user), presence.SignIn{User: presence.PublicID(user), Expires: restoreTime + 1}, 10, s.clock))
+		s.ok(s.AddMemberInvite(s.ctx, secretOf(browser), secretOf(user), model.SignIn{User: presence.PublicID(user), Expires: restoreTime + 1}, 10, s.clock))
 	}
 	s.ok(s.AddBrowserInvite(s.ctx, secretOf("lost"), secretOf("own"), restoreTime+1))
 	backup := s.backup()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,9 +16,9 @@ func TestRestore_BringsBackNoLastKnownPosition(t *testing.T) {
 	s.do(store.Befriend, "ann", "bob")
 	read, err := s.Friends(s.ctx, s.id("bob"))
 	require.NoError(t, err)
-	sighting := presence.Sighting{Position: &presence.Position{TS: restoreTime}, Heard: restoreTime, Rev: read.AsOf}
-	s.ok(s.SaveLastKnown(s.ctx, []*presence.LastKnown{{User: s.id("bob"), Sightings: []presence.Sighting{sighting}}}))
-	shown := func() []presence.Sighting {
+	sighting := model.Sighting{Position: &presence.Position{TS: restoreTime}, Heard: restoreTime, Rev: read.AsOf}
+	s.ok(s.SaveLastKnown(s.ctx, []*model.LastKnown{{User: s.id("bob"), Sightings: []model.Sighting{sighting}}}))
+	shown := func() []model.Sighting {
 		all, err := s.LastKnown(s.ctx, s.id("ann"), 0, restoreTime)
 		require.NoError(t, err)
 		return all

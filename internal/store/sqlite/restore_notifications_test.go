@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func TestRestore_SendsNoQueuedNotification(t *testing.T) {
@@ -29,7 +29,7 @@ func TestRestore_SendsNoQueuedNotification(t *testing.T) {
 	}
 	require.Equal(t, []int{0, 0, 0, 0}, queued())
 	s.ok(s.QueuePushTest(s.ctx, s.id("ann"), s.clock))
-	s.ok(errorOf(s.SetSOS(s.ctx, &presence.Observation{User: s.id("bob"), On: true}, store.AlertRules{Now: s.clock, Push: true})))
+	s.ok(errorOf(s.SetSOS(s.ctx, &model.Observation{User: s.id("bob"), On: true}, store.AlertRules{Now: s.clock, Push: true})))
 	require.Equal(t, []int{2, 2, 1, 1}, queued())
 	s.restore(s.backup())
 	require.Equal(t, []int{0, 0, 0, 0}, queued())

@@ -3,6 +3,7 @@ package sqlite
 import (
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
@@ -19,7 +20,7 @@ func (r *reapplier) optInSteps() []step {
 				FROM main.meeting m JOIN same_user u ON u.id = m.user JOIN old_meeting o ON o.user = u.old_id)
 			WHERE was > max(until, :now)`,
 		func(d difference) error {
-			change := presence.MeetingChange{Until: presence.Millis(d.int(1))}
+			change := model.MeetingChange{Until: presence.Millis(d.int(1))}
 			return errorOf(r.db.OptIn(r.ctx, d.user(0), store.OptIn{MeetingChange: change, Now: r.now, Tick: r.now}))
 		},
 	}, {
@@ -27,7 +28,7 @@ func (r *reapplier) optInSteps() []step {
 			JOIN old_member_pool o ON o.user = u.old_id WHERE p.pools NOT IN ('', o.pools)`,
 		func(d difference) error {
 			ctx := job.WithClock(r.ctx, func() time.Time { return time.UnixMilli(int64(r.now)) })
-			return r.db.SetPools(ctx, d.user(0), presence.Pools(d.text(1)))
+			return r.db.SetPools(ctx, d.user(0), model.Pools(d.text(1)))
 		},
 	}, {
 		// The user has replaced the automatic share since, so a renewal must not extend it.

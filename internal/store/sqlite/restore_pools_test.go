@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -14,7 +15,7 @@ func TestRestore_KeepsTheLastPool(t *testing.T) {
 	users := []presence.PublicID{"new", "public", "moves", "leaves"}
 	s, now := newSite(t, users...), restoreTime
 	optIn := func(user presence.PublicID, pool *string) string {
-		m, err := s.OptIn(s.ctx, s.id(user), store.OptIn{MeetingChange: presence.MeetingChange{Until: now + 3_600_000, Pool: pool}, Now: now})
+		m, err := s.OptIn(s.ctx, s.id(user), store.OptIn{MeetingChange: model.MeetingChange{Until: now + 3_600_000, Pool: pool}, Now: now})
 		s.ok(err)
 		return m.Pool
 	}

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -65,7 +66,7 @@ func (s *site) do(op store.Op, a presence.PublicID, others ...presence.PublicID)
 
 func secretOf(name string) store.Secret { return sha256.Sum256([]byte(name)) }
 
-func (s *site) addKey(user presence.PublicID, device presence.DeviceID) {
+func (s *site) addKey(user presence.PublicID, device model.DeviceID) {
 	s.ok(s.AddAppKey(s.ctx, s.id(user), device, secretOf(string(device)), s.clock))
 }
 
@@ -148,14 +149,14 @@ func TestRestore_AppliesRestrictionsOfUsers(t *testing.T) {
 	s.ok(s.AddSignIn(s.ctx, ann, secretOf("cancelled"), restoreTime+1))
 	s.ok(s.AddSignIn(s.ctx, s.id("bob"), secretOf("open"), restoreTime+1))
 	s.ok(s.OptIn(s.ctx, ann, store.OptIn{Until: restoreTime + 1}))
-	s.ok(s.SetCard(s.ctx, ann, presence.CardChange{Name: new("Ann")}))
-	s.ok(s.Append(s.ctx, []*presence.Batch{testBatch(ann, 3), testBatch(eve, 5)}))
+	s.ok(s.SetCard(s.ctx, ann, model.CardChange{Name: new("Ann")}))
+	s.ok(s.Append(s.ctx, []*model.Batch{testBatch(ann, 3), testBatch(eve, 5)}))
 	backup := s.backup()
 
 	s.ok(s.RevokeKey(s.ctx, ann, "lost"))
 	s.ok(s.CancelSignIns(s.ctx, ann))
 	s.ok(s.OptIn(s.ctx, ann, store.OptIn{}))
-	s.ok(s.SetCard(s.ctx, ann, presence.CardChange{Name: new("")}))
+	s.ok(s.SetCard(s.ctx, ann, model.CardChange{Name: new("")}))
 	s.ok(s.SetAll(s.ctx, s.id("bob"), presence.None, restoreTime+9, &area))
 	for _, friend := range []presence.PublicID{"cat", "dan", "eve"} {
 		s.ok(s.SetShare(s.ctx, ann, s.id(friend), area, restoreTime+5, nil))
@@ -185,11 +186,11 @@ func TestRestore_DeletesTheCellsOfPeopleWhoLinger(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "ann", "bob")
 	for _, id := range []presence.UserID{s.id("ann"), s.id("bob")} {
-		s.ok(s.OptIn(s.ctx, id, store.OptIn{MeetingChange: presence.MeetingChange{Until: restoreTime + 1, Linger: new(true)}}))
-		s.ok(s.SaveListings(s.ctx, []presence.Listing{{User: id, Cell: 1}}, nil))
+		s.ok(s.OptIn(s.ctx, id, store.OptIn{MeetingChange: model.MeetingChange{Until: restoreTime + 1, Linger: new(true)}}))
+		s.ok(s.SaveListings(s.ctx, []model.Listing{{User: id, Cell: 1}}, nil))
 	}
 	backup := s.backup()
-	s.ok(s.OptIn(s.ctx, s.id("bob"), store.OptIn{MeetingChange: presence.MeetingChange{Until: restoreTime + 1, Pool: new("fair")}}))
+	s.ok(s.OptIn(s.ctx, s.id("bob"), store.OptIn{MeetingChange: model.MeetingChange{Until: restoreTime + 1, Pool: new("fair")}}))
 	require.Equal(t, "2", s.list("SELECT count(*) FROM listing"))
 	s.restore(backup)
 	require.Equal(t, "0", s.list("SELECT count(*) FROM listing"))
@@ -203,7 +204,7 @@ func TestRestore_AppliesRestrictionsOfRooms(t *testing.T) {
 	for _, room := range []presence.RoomID{"closed", "kicking", "private", "same"} {
 		s.ok(s.CreateRoom(s.ctx, store.NewRoom{ID: room, Owner: ann, Open: true, Capacity: 9, Until: now + 9, Here: true}, now))
 		s.ok(s.Invite(s.ctx, room, ann, store.Invite{Secret: secretOf(string(room)), Role: presence.MemberRole, Uses: 3}, now))
-		s.ok(s.SetSpot(s.ctx, room, ann, presence.Spot{Key: "pin"}, false, now))
+		s.ok(s.SetSpot(s.ctx, room, ann, model.Spot{Key: "pin"}, false, now))
 		s.ok(s.GuestComes(s.ctx, store.NewGuest{Invite: secretOf(string(room)), Token: secretOf("token " + string(room)), Public: presence.PublicID("guest~" + room)}, now))
 		for _, user := range []presence.PublicID{"bob", "cat"} {
 			s.ok(s.Join(s.ctx, room, s.id(user), nil, now))
@@ -216,7 +217,7 @@ func TestRestore_AppliesRestrictionsOfRooms(t *testing.T) {
 	s.ok(s.Kick(s.ctx, "kicking", ann, "guest~kicking", now))
 	s.ok(s.HideIn(s.ctx, "kicking", s.id("cat"), true, now))
 	s.ok(s.RevokeInvites(s.ctx, "private", ann, now))
-	s.ok(s.SetSpot(s.ctx, "private", ann, presence.Spot{Key: "pin"}, true, now))
+	s.ok(s.SetSpot(s.ctx, "private", ann, model.Spot{Key: "pin"}, true, now))
 	s.ok(s.Leave(s.ctx, "private", ann, now))
 	s.ok(s.GuestComes(s.ctx, store.NewGuest{Invite: secretOf("same"), Public: "guest~late"}, now))
 	s.ok(s.Leave(s.ctx, "same", presence.FirstGuest+5, now))
@@ -237,7 +238,7 @@ func TestRestore_DeletesPositionsInRooms(t *testing.T) {
 	s := newSite(t, "ann")
 	room, stay, err := s.CreateRoom(s.ctx, store.NewRoom{ID: "r", Owner: s.id("ann"), Capacity: 2, Until: restoreTime + 9, Keep: true}, restoreTime)
 	require.NoError(t, err)
-	s.ok(s.SaveRoomPositions(s.ctx, []*presence.KeptPosition{{Room: room.Key, User: stay.User, Rev: stay.Visit, Exact: new(presence.Position)}}))
+	s.ok(s.SaveRoomPositions(s.ctx, []*model.KeptPosition{{Room: room.Key, User: stay.User, Rev: stay.Visit, Exact: new(presence.Position)}}))
 	s.ok(s.SaveRoomMessages(s.ctx, room.Key, 0, []*presence.RoomMessage{{N: 1, Text: "hello"}}, 0))
 	const stored = "SELECT 'position' FROM room_position UNION ALL SELECT 'message' FROM room_message"
 	require.Contains(t, s.list(stored), "position")
@@ -264,7 +265,7 @@ func TestRestore_ErasesAUserWhoWasCreatedAgain(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "ann") // so the two databases have no user in common
 	s.addKey("ann", "phone")
-	s.ok(s.Append(s.ctx, []*presence.Batch{testBatch(s.id("ann"), 3)}))
+	s.ok(s.Append(s.ctx, []*model.Batch{testBatch(s.id("ann"), 3)}))
 	backup := s.backup()
 	s.ok(s.Erase(s.ctx, s.id("ann")))
 	s.do(store.Block, "bob", "ann")
@@ -428,8 +429,8 @@ func TestRestore_OverADamagedDatabase(t *testing.T) {
 
 func TestTighten_NeverRevealsMoreThanEither(t *testing.T) {
 	mode := rapid.SampledFrom([]presence.Mode{presence.Exact, presence.Area, presence.None})
-	share := rapid.Custom(func(t *rapid.T) presence.Share {
-		return presence.NewShare(mode.Draw(t, "mode"), presence.Millis(rapid.IntRange(0, 5).Draw(t, "until")), new(mode.Draw(t, "then")), presence.Share{})
+	share := rapid.Custom(func(t *rapid.T) model.Share {
+		return model.NewShare(mode.Draw(t, "mode"), presence.Millis(rapid.IntRange(0, 5).Draw(t, "until")), new(mode.Draw(t, "then")), model.Share{})
 	})
 	const now, end = 2, 6
 	rapid.Check(t, func(t *rapid.T) {
@@ -437,7 +438,7 @@ func TestTighten_NeverRevealsMoreThanEither(t *testing.T) {
 		s, changed := tighten(a, b, now)
 		differs, oneEnd := false, a.Until <= now || b.Until <= now || a.Until == b.Until
 		for at := presence.Millis(now); at <= end; at++ {
-			want := presence.Tighter(a.At(at), b.At(at))
+			want := model.Tighter(a.At(at), b.At(at))
 			require.GreaterOrEqual(t, s.At(at), want)
 			require.True(t, s.At(at) == want || !oneEnd && at < end)
 			differs = differs || s.At(at) != a.At(at)

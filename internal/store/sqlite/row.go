@@ -7,21 +7,22 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // row is one fix in history with whose it is.
 type row struct {
 	user   presence.UserID
-	device presence.DeviceID
-	fix    presence.Fix
+	device model.DeviceID
+	fix    model.Fix
 }
 
 // key names a row: two rows with one key are the same row (S4).
 type key struct {
 	user   presence.UserID
 	stamp  presence.Millis
-	device presence.DeviceID
+	device model.DeviceID
 	seq    uint64
 }
 
@@ -34,7 +35,7 @@ func (r *row) key() key {
 type place struct {
 	user   presence.UserID
 	ts     presence.Millis
-	device presence.DeviceID
+	device model.DeviceID
 	seq    uint64
 	stamp  presence.Millis
 }
@@ -74,7 +75,7 @@ func (p place) compare(o place) int {
 }
 
 // deviceHash is the same in every process, since marks are stored by it.
-func deviceHash(user presence.UserID, device presence.DeviceID) uint64 {
+func deviceHash(user presence.UserID, device model.DeviceID) uint64 {
 	return mix(xxhash.Sum64String(string(device)) ^ mix(uint64(user)))
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -26,13 +27,13 @@ func BenchmarkHistorySize(b *testing.B) {
 		walkers[i] = geo.Point{Lat: random.Int32N(600_000_000), Lng: random.Int32N(1_700_000_000)}
 	}
 	for round := range rounds {
-		group := make([]*presence.Batch, users)
+		group := make([]*model.Batch, users)
 		for i := range group {
 			at := &walkers[i]
 			at.Lat += random.Int32N(2*stride) - stride
 			at.Lng += random.Int32N(2*stride) - stride
 			taken := presence.Millis(start + round*period + i*period/users + random.IntN(200))
-			group[i] = &presence.Batch{User: presence.UserID(i + 1), Device: "default", Fixes: []presence.Fix{{
+			group[i] = &model.Batch{User: presence.UserID(i + 1), Device: "default", Fixes: []model.Fix{{
 				At: *at, Seq: uint64(round + 1), TS: taken, Sent: taken,
 				Accuracy: 5 + 20*random.Float32(), Speed: 2 * random.Float32(), Heading: 360 * random.Float32(),
 				Altitude: presence.Unset(), Battery: presence.Unset(),

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -25,7 +26,7 @@ func testLockouts(t *testing.T, s *fixture, db store.Database) {
 	}
 	log := readLog(t, db)
 
-	want := store.Lockout{User: u.ID, Access: presence.Access{Suspended: true, Lockouts: 1}}
+	want := store.Lockout{User: u.ID, Access: model.Access{Suspended: true, Lockouts: 1}}
 	returns(t, want)(admin.Suspend(ctx, u.ID))
 	require.Equal(t, []store.Change{{Lockout: &want}}, log.next())
 	found, err := db.DeviceKey(ctx, key)
@@ -43,14 +44,14 @@ func testLockouts(t *testing.T, s *fixture, db store.Database) {
 	succeeds(t)(db.RedeemSignIn(ctx, second, browser, "browser", now))
 
 	own, revoked, err := admin.RevokeAll(ctx, u.ID, now+1000, &browser)
-	returns(t, []presence.DeviceID{"pixel"})(revoked, err)
-	require.Equal(t, presence.Access{NotBefore: now + 1000, Lockouts: 2, Spared: hex.EncodeToString(browser[:])}, own.Access)
+	returns(t, []model.DeviceID{"pixel"})(revoked, err)
+	require.Equal(t, model.Access{NotBefore: now + 1000, Lockouts: 2, Spared: hex.EncodeToString(browser[:])}, own.Access)
 	require.Contains(t, log.next(), store.Change{Lockout: &own})
 	found, err = db.DeviceKey(ctx, browser)
 	returns(t, own.Access)(found.Access, err)
 	require.NoError(t, db.AddAppKey(ctx, u.ID, "pixel", key, now))
 
-	want.Access = presence.Access{NotBefore: now + 1000, Lockouts: 3}
+	want.Access = model.Access{NotBefore: now + 1000, Lockouts: 3}
 	returns(t, want)(s.disconnect(t, u.ID)) // from a node whose clock is behind
 	require.Contains(t, log.next(), store.Change{Lockout: &want})
 	returns(t, []store.Secret{key, browser})(db.RevokedKeys(ctx, []store.Secret{key, browser}))

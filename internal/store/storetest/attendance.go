@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -36,7 +37,7 @@ func testAttendance(t *testing.T, s *fixture) {
 	require.Equal(t, store.Roster{Room: r, Tenure: tenure, Present: map[presence.UserID]uint64{bob: stay.Visit}}, roster)
 	occupied, err = db.OccupiedRooms(ctx)
 	require.NoError(t, err)
-	require.Equal(t, map[presence.RoomKey]presence.RoomID{r.Key: "r"}, occupied)
+	require.Equal(t, map[model.RoomKey]presence.RoomID{r.Key: "r"}, occupied)
 
 	// Two others take the seats that are not the owner's.
 	require.NoError(t, s.EndVisits(ctx, stay.Visit))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,15 +16,15 @@ func testCards(t *testing.T, s *fixture) {
 	ann, bob := s.user(t), s.user(t)
 	name, color, none := "Ann O'Neil 🦦", "#3b62c4", ""
 	for _, step := range []struct {
-		change  presence.CardChange
+		change  model.CardChange
 		changed bool
 		want    presence.Card
 	}{
-		{presence.CardChange{}, false, presence.Card{}},
-		{presence.CardChange{Name: &name}, true, presence.Card{Name: name}},
-		{presence.CardChange{Name: &name}, false, presence.Card{Name: name}},
-		{presence.CardChange{Color: &color}, true, presence.Card{Name: name, Color: color}},
-		{presence.CardChange{Name: &none}, true, presence.Card{Color: color}},
+		{model.CardChange{}, false, presence.Card{}},
+		{model.CardChange{Name: &name}, true, presence.Card{Name: name}},
+		{model.CardChange{Name: &name}, false, presence.Card{Name: name}},
+		{model.CardChange{Color: &color}, true, presence.Card{Name: name, Color: color}},
+		{model.CardChange{Name: &none}, true, presence.Card{Color: color}},
 	} {
 		shown, err := s.SetCard(ctx, ann.ID, step.change)
 		require.NoError(t, err)
@@ -35,8 +36,8 @@ func testCards(t *testing.T, s *fixture) {
 	}
 	all, err := s.Cards(ctx, []presence.PublicID{"o'neil", ann.Public, bob.Public, "nobody"})
 	require.NoError(t, err)
-	require.Equal(t, []presence.Person{{User: ann.Public, Card: presence.Card{Color: color}}}, all)
-	_, err = s.SetCard(ctx, bob.ID+1, presence.CardChange{Name: &name})
+	require.Equal(t, []model.Person{{User: ann.Public, Card: presence.Card{Color: color}}}, all)
+	_, err = s.SetCard(ctx, bob.ID+1, model.CardChange{Name: &name})
 	require.ErrorIs(t, err, store.ErrNotFound)
 }
 
@@ -55,7 +56,7 @@ func testViewers(t *testing.T, s *fixture) {
 	asked := s.user(t)
 	s.do(t, store.Request, me.ID, asked.ID)
 	want = append(want, asked.ID)
-	shown, err := s.SetCard(ctx, me.ID, presence.CardChange{Name: &name})
+	shown, err := s.SetCard(ctx, me.ID, model.CardChange{Name: &name})
 	require.NoError(t, err)
 	require.ElementsMatch(t, want, shown.Viewers)
 	for _, id := range want {
@@ -63,8 +64,8 @@ func testViewers(t *testing.T, s *fixture) {
 		require.NoError(t, err)
 		shown := append(append(p.Requests, p.Asked...), p.Blocked...)
 		for _, f := range p.Friends {
-			shown = append(shown, presence.Person{User: f.Public, Card: f.Card})
+			shown = append(shown, model.Person{User: f.Public, Card: f.Card})
 		}
-		require.Equal(t, []presence.Person{{User: me.Public, Card: presence.Card{Name: name}}}, shown)
+		require.Equal(t, []model.Person{{User: me.Public, Card: presence.Card{Name: name}}}, shown)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -59,7 +60,7 @@ func testChangeLog(t *testing.T, s *fixture, db store.Database) {
 		{Share: &store.ShareChange{User: a.ID, Friend: b.Ref(), Share: f.Mine, Rev: f.Rev}},
 	}, log.next(), "a repeat and a refusal log nothing")
 
-	card := presence.CardChange{Name: new("not UTF-8: \xff")}
+	card := model.CardChange{Name: new("not UTF-8: \xff")}
 	shown, err := db.SetCard(ctx, a.ID, card)
 	require.NoError(t, err)
 	succeeds(t)(db.OptIn(ctx, a.ID, store.OptIn{Until: now}))

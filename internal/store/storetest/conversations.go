@@ -12,6 +12,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -29,7 +30,7 @@ type conversationStore interface {
 	FindBlocked(ctx context.Context, user presence.UserID, public presence.PublicID) (presence.UserID, error)
 	FindRequest(ctx context.Context, user presence.UserID, id string) (presence.UserID, error)
 	SharedMatches(ctx context.Context, user presence.UserID) ([]presence.PublicID, error)
-	SetPools(ctx context.Context, user presence.UserID, pools presence.Pools) error
+	SetPools(ctx context.Context, user presence.UserID, pools model.Pools) error
 }
 
 // talk is a fixture with short forms of conversationStore.
@@ -315,19 +316,19 @@ func testReports(t *testing.T, s talk) {
 }
 
 func (s talk) optIn(u store.User, until, at presence.Millis) {
-	succeeds(s.t)(s.OptIn(s.t.Context(), u.ID, store.OptIn{MeetingChange: presence.MeetingChange{Until: until}, Now: at}))
+	succeeds(s.t)(s.OptIn(s.t.Context(), u.ID, store.OptIn{MeetingChange: model.MeetingChange{Until: until}, Now: at}))
 }
 
-func (s talk) share(u, with store.User) presence.Share {
+func (s talk) share(u, with store.User) model.Share {
 	f, err := s.Friend(s.t.Context(), u.ID, with.ID)
 	require.NoError(s.t, err)
 	return f.Mine
 }
 
-var matchEnded = presence.Share{Mode: presence.None, Then: presence.Area}
+var matchEnded = model.Share{Mode: presence.None, Then: presence.Area}
 
-func areaUntil(end presence.Millis) presence.Share {
-	return presence.Share{Mode: presence.Area, Until: end, Then: presence.None}
+func areaUntil(end presence.Millis) model.Share {
+	return model.Share{Mode: presence.Area, Until: end, Then: presence.None}
 }
 
 func testTimedMatches(t *testing.T, s talk) {
@@ -338,7 +339,7 @@ func testTimedMatches(t *testing.T, s talk) {
 		s.optIn(a, end, now)
 		s.send(a, b, "id", "hi")
 		befriend(b, a)
-		require.Equal(t, []presence.Share{areaUntil(end), matchEnded}, []presence.Share{s.share(a, b), s.share(b, a)}, name)
+		require.Equal(t, []model.Share{areaUntil(end), matchEnded}, []model.Share{s.share(a, b), s.share(b, a)}, name)
 	}
 	me, follows, kept, former := s.user(t), s.user(t), s.user(t), s.user(t)
 	s.optIn(me, end, now)
@@ -353,7 +354,7 @@ func testTimedMatches(t *testing.T, s talk) {
 	s.optIn(me, 0, now)
 	s.optIn(me, end, now)
 	s.do(t, store.Befriend, former.ID, me.ID)
-	require.Equal(t, []presence.Share{matchEnded, areaUntil(end + 2), matchEnded}, []presence.Share{s.share(me, follows), s.share(me, kept), s.share(me, former)})
+	require.Equal(t, []model.Share{matchEnded, areaUntil(end + 2), matchEnded}, []model.Share{s.share(me, follows), s.share(me, kept), s.share(me, former)})
 }
 
 func testMatchEnd(t *testing.T, s talk) {
@@ -374,8 +375,8 @@ func testMatchEnd(t *testing.T, s talk) {
 		rev := s.do(t, store.Accept, b.ID, a.ID).A.Rev
 		save := func(u, viewer store.User, at presence.Millis) {
 			p := &presence.Position{User: u.Public, At: geo.Point{Lat: 1, Lng: 1}, TS: at, Precision: presence.Area}
-			sightings := []presence.Sighting{{}, {Friend: viewer.ID, Position: p, Heard: at, Rev: rev}}
-			require.NoError(t, known.SaveLastKnown(ctx, []*presence.LastKnown{{User: u.ID, Taken: at, Sightings: sightings}}))
+			sightings := []model.Sighting{{}, {Friend: viewer.ID, Position: p, Heard: at, Rev: rev}}
+			require.NoError(t, known.SaveLastKnown(ctx, []*model.LastKnown{{User: u.ID, Taken: at, Sightings: sightings}}))
 		}
 		sees := func(u store.User) int {
 			all, err := known.LastKnown(ctx, u.ID, 0, now)

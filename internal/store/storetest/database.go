@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -66,7 +67,7 @@ func testNextSession(t *testing.T, s *fixture, db store.Database) {
 	require.NoError(t, db.Invite(ctx, "sessions", u.ID, store.Invite{Secret: *secret("i")}, now))
 	guest, err := db.GuestComes(ctx, store.NewGuest{Invite: *secret("i"), Public: "guest~a"}, now)
 	require.NoError(t, err)
-	const first = presence.Session(now * 1000)
+	const first = model.Session(now * 1000)
 	for _, id := range []presence.UserID{u.ID, guest.User} {
 		returns(t, first)(db.NextSession(ctx, id, first))
 		returns(t, first+store.SessionStep)(db.NextSession(ctx, id, first-5))
@@ -85,7 +86,7 @@ func testShareExpiry(t *testing.T, s *fixture, db store.Database) {
 		returns(t, at == now)(all, err)
 		f, one, err := db.ExpireShare(ctx, a, b, at)
 		returns(t, at == now)(one, err)
-		for _, share := range []presence.Share{u.All, f.Mine, s.friend(t, b, a).Theirs} {
+		for _, share := range []model.Share{u.All, f.Mine, s.friend(t, b, a).Theirs} {
 			require.Equal(t, at >= now, share.Mode == presence.Area)
 		}
 	}
@@ -106,8 +107,8 @@ func testSubscriptions(t *testing.T, s *fixture, db store.Database) {
 func testLateTransitions(t *testing.T, s *fixture, db store.Database) {
 	ctx, a, b := t.Context(), s.user(t).ID, s.user(t).ID
 	require.NoError(t, db.Subscribe(ctx, []store.Webhook{both}, now))
-	publish := func(session presence.Session, near bool, at presence.Millis) (int, error) {
-		return db.Publish(ctx, []*presence.Transition{{User: a, Friend: b, Near: near, At: now + at, Session: session}}, 100)
+	publish := func(session model.Session, near bool, at presence.Millis) (int, error) {
+		return db.Publish(ctx, []*model.Transition{{User: a, Friend: b, Near: near, At: now + at, Session: session}}, 100)
 	}
 	returns(t, 1)(publish(1, true, 1))
 	returns(t, 0)(publish(2, true, 2))
@@ -154,7 +155,7 @@ func testTrackerIDs(t *testing.T, s *fixture, db store.Database) {
 func testText(t *testing.T, s *fixture, db store.Database) {
 	ctx, u := t.Context(), s.user(t)
 	for text, want := range map[string]string{"a\x00b": "a\uFFFDb", "a\xffb": "a\uFFFDb", `user ?1 $1 '\ 🙂`: `user ?1 $1 '\ 🙂`} {
-		shown, err := db.SetCard(ctx, u.ID, presence.CardChange{Name: &text})
+		shown, err := db.SetCard(ctx, u.ID, model.CardChange{Name: &text})
 		require.NoError(t, err)
 		stored, err := db.UserByID(ctx, shown.User.ID)
 		returns(t, want)(stored.Card.Name, err)

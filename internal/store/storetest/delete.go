@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -88,7 +89,7 @@ func testDeleteWhileAppending(t *testing.T, s *fixture) {
 	go func() {
 		var err error
 		for i := 0; i < len(later) && err == nil; i += 2 {
-			err = s.Append(t.Context(), []*presence.Batch{batch(u, "d", later[i].Fix, later[i+1].Fix)})
+			err = s.Append(t.Context(), []*model.Batch{batch(u, "d", later[i].Fix, later[i+1].Fix)})
 		}
 		appended <- err
 	}()
@@ -114,7 +115,7 @@ func testDeleteTwin(t *testing.T, s *fixture) {
 	rapid.Check(t, func(t *rapid.T) {
 		users := []presence.UserID{s.user(t).ID, s.user(t).ID}
 		w := twin{}
-		var sent []*presence.Batch
+		var sent []*model.Batch
 		for range rapid.IntRange(1, 4).Draw(t, "rounds") {
 			batches := drawBatches(t, users)
 			if len(sent) > 0 {
@@ -134,7 +135,7 @@ func testDeleteTwin(t *testing.T, s *fixture) {
 			} else {
 				require.NoError(t, d.DeleteHistory(context.Background(), user, from, to))
 			}
-			maps.DeleteFunc(w, func(id identity, f presence.Fix) bool {
+			maps.DeleteFunc(w, func(id identity, f model.Fix) bool {
 				return id.user == user && (all || id.device == device) && from <= f.TS && f.TS < to
 			})
 			requireRows(t, w.query(user, math.MinInt64, 0), s.all(t, store.HistoryQuery{User: user}))

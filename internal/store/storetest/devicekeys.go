@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -25,9 +26,9 @@ func testDeviceKeys(t *testing.T, s *fixture, db store.Database) {
 	require.ErrorIs(t, db.AddAppKey(ctx, ann.ID, "téléphone", b, now), store.ErrTaken)
 	require.NoError(t, db.AddAppKey(ctx, bob.ID, "téléphone", b, now))
 	require.NoError(t, db.TouchKey(ctx, a, now+1))
-	want := presence.DeviceKey{User: ann.ID, Public: ann.Public, Device: "téléphone", Created: now, LastSeen: now + 1}
+	want := model.DeviceKey{User: ann.ID, Public: ann.Public, Device: "téléphone", Created: now, LastSeen: now + 1}
 	returns(t, want)(db.DeviceKey(ctx, a))
-	returns(t, []presence.DeviceKey{want})(db.DeviceKeys(ctx, ann.ID))
+	returns(t, []model.DeviceKey{want})(db.DeviceKeys(ctx, ann.ID))
 
 	require.NoError(t, db.RevokeKey(ctx, ann.ID, "téléphone"))
 	require.ErrorIs(t, db.RevokeKey(ctx, ann.ID, "téléphone"), store.ErrNotFound)
@@ -49,10 +50,10 @@ func testSignIns(t *testing.T, s *fixture, db store.Database) {
 		require.NoError(t, db.AddSignIn(ctx, u.ID, nth(i), now+10+presence.Millis(i)))
 	}
 	failsWith(t, store.ErrNotFound)(db.SignIn(ctx, nth(0), now))
-	returns(t, presence.SignIn{User: u.Public, Expires: now + 11})(db.SignIn(ctx, nth(1), now+10))
+	returns(t, model.SignIn{User: u.Public, Expires: now + 11})(db.SignIn(ctx, nth(1), now+10))
 	failsWith(t, store.ErrNotFound)(db.RedeemSignIn(ctx, nth(1), nth(100), "expired", now+11))
 
-	name := presence.DeviceID(strings.Repeat("é", 64))
+	name := model.DeviceID(strings.Repeat("é", 64))
 	results := make(chan error, 4)
 	for i := range cap(results) {
 		go func() {
@@ -65,13 +66,13 @@ func testSignIns(t *testing.T, s *fixture, db store.Database) {
 			require.ErrorIs(t, err, store.ErrNotFound)
 		}
 	}
-	want := presence.DeviceKey{User: u.ID, Public: u.Public, Device: name, Browser: true, Created: now, LastSeen: now}
-	returns(t, []presence.DeviceKey{want})(db.DeviceKeys(ctx, u.ID))
-	want.Device = presence.DeviceID(strings.Repeat("é", 61) + " 2")
+	want := model.DeviceKey{User: u.ID, Public: u.Public, Device: name, Browser: true, Created: now, LastSeen: now}
+	returns(t, []model.DeviceKey{want})(db.DeviceKeys(ctx, u.ID))
+	want.Device = model.DeviceID(strings.Repeat("é", 61) + " 2")
 	returns(t, want)(db.RedeemSignIn(ctx, nth(2), nth(110), name, now))
 
-	for i := 2; i < presence.MaxDeviceKeys; i++ {
-		require.NoError(t, db.AddAppKey(ctx, u.ID, presence.DeviceID(fmt.Sprint(i)), nth(200+i), now))
+	for i := 2; i < model.MaxDeviceKeys; i++ {
+		require.NoError(t, db.AddAppKey(ctx, u.ID, model.DeviceID(fmt.Sprint(i)), nth(200+i), now))
 	}
 	failsWith(t, store.ErrTooMany)(db.RedeemSignIn(ctx, nth(3), nth(111), name, now))
 	succeeds(t)(db.SignIn(ctx, nth(3), now))
@@ -82,18 +83,18 @@ func testSignIns(t *testing.T, s *fixture, db store.Database) {
 func testDroppedPoints(t *testing.T, s *fixture, db store.Database) {
 	dropped := db
 	ctx, ann, bob := t.Context(), s.user(t).ID, s.user(t).ID
-	type byUser = map[presence.UserID][]presence.Drop
-	first := presence.Drop{Device: "téléphone", Count: 2, At: now, Code: "bad_time", Message: "First."}
-	second := presence.Drop{Device: first.Device, Count: 1, At: now + 1, Code: "bad_field", Message: "Second."}
-	for _, d := range []presence.Drop{first, second, first} {
+	type byUser = map[presence.UserID][]model.Drop
+	first := model.Drop{Device: "téléphone", Count: 2, At: now, Code: "bad_time", Message: "First."}
+	second := model.Drop{Device: first.Device, Count: 1, At: now + 1, Code: "bad_field", Message: "Second."}
+	for _, d := range []model.Drop{first, second, first} {
 		require.NoError(t, dropped.AddDrops(ctx, byUser{ann: {d}, bob: {first}}))
 	}
 	second.Count = 5
-	returns(t, []presence.Drop{second})(dropped.Drops(ctx, ann))
+	returns(t, []model.Drop{second})(dropped.Drops(ctx, ann))
 
-	var many []presence.Drop
+	var many []model.Drop
 	for i := range store.MaxDrops {
-		many = append(many, presence.Drop{Device: presence.DeviceID(fmt.Sprint(100 + i)), Count: 1, At: now + 2})
+		many = append(many, model.Drop{Device: model.DeviceID(fmt.Sprint(100 + i)), Count: 1, At: now + 2})
 	}
 	require.NoError(t, dropped.AddDrops(ctx, byUser{ann: many}))
 	returns(t, many)(dropped.Drops(ctx, ann))
@@ -104,8 +105,8 @@ func testDroppedPoints(t *testing.T, s *fixture, db store.Database) {
 	returns(t, many[1:])(dropped.Drops(ctx, ann))
 
 	first.Count = 6
-	returns(t, []presence.Drop{first})(dropped.Drops(ctx, bob))
+	returns(t, []model.Drop{first})(dropped.Drops(ctx, bob))
 	succeeds(t)(db.Erase(ctx, bob))
 	require.NoError(t, dropped.AddDrops(ctx, byUser{bob: {first}}))
-	returns(t, []presence.Drop(nil))(dropped.Drops(ctx, bob))
+	returns(t, []model.Drop(nil))(dropped.Drops(ctx, bob))
 }

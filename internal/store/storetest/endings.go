@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
@@ -102,7 +103,7 @@ func testErasedIDs(t *testing.T, s *fixture, db store.Database) {
 
 	later := erasure.Truncate(time.Second).Add(time.Second)
 	again, _, err := db.Ensure(ending.OnBehalfOfToken(ctx, later), kim.Public, now)
-	returns(t, presence.Access{NotBefore: presence.Millis(later.UnixMilli())})(again.Access, err)
+	returns(t, model.Access{NotBefore: presence.Millis(later.UnixMilli())})(again.Access, err)
 	returns(t, again)(db.User(ctx, kim.Public))
 	returns(t, store.ImportStats{Pairs: 1, Friends: 1})(db.ImportFriends(ctx, onePair(kim.Public, newcomer), now, nil))
 }

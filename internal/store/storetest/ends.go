@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -32,7 +33,7 @@ func calls(ctx context.Context, s store.Database, a, b store.User) map[string]er
 	_, errs["Friend"] = s.Friend(ctx, a.ID, b.ID)
 	_, errs["SetShare"] = s.SetShare(ctx, a.ID, b.ID, presence.None, 0, nil)
 	_, errs["Requests"] = s.Requests(ctx, a.ID, 10)
-	errs["Append"] = s.Append(ctx, []*presence.Batch{batch(a.ID, "d", plain(99, now))})
+	errs["Append"] = s.Append(ctx, []*model.Batch{batch(a.ID, "d", plain(99, now))})
 	_, errs["Query"] = s.Query(ctx, store.HistoryQuery{User: a.ID, Limit: 10})
 	_, errs["Prune"] = s.Prune(ctx, now+1_000_000, 100)
 	errs["Ping"] = s.Ping(ctx)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -83,7 +84,7 @@ func testEraseTogether(t *testing.T, s *fixture) {
 	writers.Go(func() {
 		for i := 0; !stop.Load(); i++ {
 			f := plain(uint64(i), now+presence.Millis(i))
-			assert.NoError(t, s.Append(ctx, []*presence.Batch{batch(me.ID, "live", f), batch(other.ID, "live", f)}))
+			assert.NoError(t, s.Append(ctx, []*model.Batch{batch(me.ID, "live", f), batch(other.ID, "live", f)}))
 		}
 	})
 	_, err := s.Erase(ctx, me.ID)

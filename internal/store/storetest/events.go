@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -29,13 +30,13 @@ var both = store.Webhook{Name: "both", Near: true, Gone: true}
 // returns how many events that made.
 func (s *fixture) publish(t tb, people []store.User, most int, all ...string) int {
 	t.Helper()
-	transitions := make([]*presence.Transition, len(all))
+	transitions := make([]*model.Transition, len(all))
 	for i, text := range all {
 		var user, friend int
 		var sign rune
 		_, err := fmt.Sscanf(text, "%d%c%d", &user, &sign, &friend)
 		require.NoError(t, err)
-		transitions[i] = &presence.Transition{User: people[user].ID, Friend: people[friend].ID, Near: sign == '+', Distance: 12.5, At: now + presence.Millis(i)}
+		transitions[i] = &model.Transition{User: people[user].ID, Friend: people[friend].ID, Near: sign == '+', Distance: 12.5, At: now + presence.Millis(i)}
 	}
 	made, err := s.Publish(context.Background(), transitions, most)
 	require.NoError(t, err)

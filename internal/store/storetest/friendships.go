@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -76,8 +77,8 @@ var (
 const refused = "refused"
 
 // relations is how b stands to a in each state, as a may know it.
-var relations = map[string]presence.Relation{
-	"friends": presence.Friends, "a asked b": presence.Asked, "b asked a": presence.Asking, "a blocks b": presence.Blocked,
+var relations = map[string]model.Relation{
+	"friends": model.Friends, "a asked b": model.Asked, "b asked a": model.Asking, "a blocks b": model.Blocked,
 }
 
 // effects is the contract of Do, in the order of the operations.
@@ -127,8 +128,8 @@ func requireOutcome(t tb, what, out store.Outcome, a, b store.User) {
 			what.A.Mine.Mode, what.B.Mine.Mode = presence.None, presence.None
 		}
 		mine, theirs := what.A.Mine, what.B.Mine
-		what.A = presence.Friendship{Friend: b.ID, Public: b.Public, Mine: mine, Theirs: theirs, Rev: out.A.Rev}
-		what.B = presence.Friendship{Friend: a.ID, Public: a.Public, Mine: theirs, Theirs: mine, Rev: out.B.Rev}
+		what.A = model.Friendship{Friend: b.ID, Public: b.Public, Mine: mine, Theirs: theirs, Rev: out.A.Rev}
+		what.B = model.Friendship{Friend: a.ID, Public: a.Public, Mine: theirs, Theirs: mine, Rev: out.B.Rev}
 	}
 	require.Equal(t, what, out)
 }
@@ -184,7 +185,7 @@ func testRevOverEnd(t *testing.T, s *fixture) {
 			f, err := s.Friend(ctx, w.from, w.to)
 			require.ErrorIs(t, err, store.ErrNotFound)
 			require.GreaterOrEqual(t, f.Rev, last, "what is no more is as late as its end")
-			require.Equal(t, presence.Friendship{Friend: w.to, Rev: f.Rev}, f)
+			require.Equal(t, model.Friendship{Friend: w.to, Rev: f.Rev}, f)
 		}
 		s.do(t, store.Block, a.ID, b.ID)
 		s.do(t, store.Unblock, a.ID, b.ID)
@@ -199,18 +200,18 @@ func testSetShare(t *testing.T, s *fixture) {
 	first := s.do(t, store.Befriend, a.ID, b.ID).A
 	area, err := s.SetShare(ctx, a.ID, b.ID, presence.Area, 0, nil)
 	require.NoError(t, err)
-	require.Equal(t, presence.Share{Mode: presence.Area}, area.Mine)
+	require.Equal(t, model.Share{Mode: presence.Area}, area.Mine)
 	require.Greater(t, area.Rev, first.Rev)
 	require.Equal(t, area, s.friend(t, a.ID, b.ID))
 	other := s.friend(t, b.ID, a.ID)
-	require.Equal(t, presence.Share{}, other.Mine, "what b shares is b's")
+	require.Equal(t, model.Share{}, other.Mine, "what b shares is b's")
 	require.Greater(t, other.Rev, first.Rev)
 	again, err := s.SetShare(ctx, a.ID, b.ID, presence.Area, 0, nil)
 	require.NoError(t, err)
 	require.Equal(t, area, again, "nothing changed")
 	hide, err := s.SetShare(ctx, a.ID, b.ID, presence.None, now+10, nil)
 	require.NoError(t, err)
-	require.Equal(t, presence.Share{Mode: presence.None, Until: now + 10, Then: presence.Area}, hide.Mine)
+	require.Equal(t, model.Share{Mode: presence.None, Until: now + 10, Then: presence.Area}, hide.Mine)
 	require.Equal(t, hide, s.friend(t, a.ID, b.ID))
 }
 
@@ -285,7 +286,7 @@ func testKeptShare(t *testing.T, s *fixture) {
 				require.NoError(t, err)
 				s.do(t, store.Remove, a.ID, b.ID)
 				s.do(t, store.Befriend, a.ID, b.ID)
-				require.Equal(t, presence.Share{}, s.friend(t, a.ID, b.ID).Mine, "until its owner changes it")
+				require.Equal(t, model.Share{}, s.friend(t, a.ID, b.ID).Mine, "until its owner changes it")
 			})
 		}
 	}
@@ -382,7 +383,7 @@ func testMaxFriends(t *testing.T, s *fixture) {
 // that can be seen.
 func testLikeModel(t *testing.T, s *fixture) {
 	rapid.Check(t, func(t *rapid.T) {
-		run := &modelRun{fixture: s, model: newModel(), revs: map[way]uint64{}}
+		run := &modelRun{fixture: s, reference: newModel(), revs: map[way]uint64{}}
 		for range 5 {
 			run.create(t)
 		}
@@ -395,14 +396,14 @@ func testLikeModel(t *testing.T, s *fixture) {
 
 type modelRun struct {
 	*fixture
-	model *model
-	ids   []presence.UserID
-	revs  map[way]uint64
+	reference *reference
+	ids       []presence.UserID
+	revs      map[way]uint64
 }
 
 func (r *modelRun) create(t tb) {
 	u := r.user(t)
-	r.model.users[u.ID] = u
+	r.reference.users[u.ID] = u
 	r.ids = append(r.ids, u.ID)
 }
 
@@ -413,7 +414,7 @@ func (r *modelRun) pick(t *rapid.T, label string) presence.UserID {
 func (r *modelRun) do(t *rapid.T) {
 	op := store.Op(rapid.IntRange(0, int(store.Befriend)).Draw(t, "op"))
 	w := way{r.pick(t, "a"), r.pick(t, "b")}
-	what, wantErr := r.model.do(op, w)
+	what, wantErr := r.reference.do(op, w)
 	out, err := r.Do(context.Background(), op, w.from, w.to, now)
 	if wantErr != nil {
 		require.ErrorIs(t, err, wantErr)
@@ -421,7 +422,7 @@ func (r *modelRun) do(t *rapid.T) {
 		return
 	}
 	require.NoError(t, err)
-	requireOutcome(t, what, out, r.model.users[w.from], r.model.users[w.to])
+	requireOutcome(t, what, out, r.reference.users[w.from], r.reference.users[w.to])
 	if out.Ended {
 		r.rises(t, w, out.A.Rev)
 		r.rises(t, w.back(), out.B.Rev)
@@ -437,20 +438,20 @@ func (r *modelRun) rises(t tb, w way, rev uint64) {
 func (r *modelRun) setShare(t *rapid.T) {
 	w := way{r.pick(t, "a"), r.pick(t, "b")}
 	mode, until := drawShare(t)
-	before, ok := r.model.shares[w]
+	before, ok := r.reference.shares[w]
 	f, err := r.SetShare(context.Background(), w.from, w.to, mode, until, nil)
 	if !ok {
 		require.ErrorIs(t, err, store.ErrNotFound)
 		return
 	}
 	require.NoError(t, err)
-	after := presence.NewShare(mode, until, nil, before)
+	after := model.NewShare(mode, until, nil, before)
 	require.Equal(t, after, f.Mine)
 	if after != before {
 		r.rises(t, w, f.Rev)
 		r.rises(t, w.back(), r.friend(t, w.to, w.from).Rev)
 	}
-	r.model.shares[w] = after
+	r.reference.shares[w] = after
 }
 
 func drawShare(t *rapid.T) (presence.Mode, presence.Millis) {
@@ -461,7 +462,7 @@ func drawShare(t *rapid.T) (presence.Mode, presence.Millis) {
 func (r *modelRun) setAll(t *rapid.T) {
 	id := r.pick(t, "user")
 	mode, until := drawShare(t)
-	before, ok := r.model.users[id]
+	before, ok := r.reference.users[id]
 	u, err := r.SetAll(context.Background(), id, mode, until, nil)
 	if !ok {
 		require.ErrorIs(t, err, store.ErrNotFound)
@@ -469,11 +470,11 @@ func (r *modelRun) setAll(t *rapid.T) {
 	}
 	require.NoError(t, err)
 	want := before
-	want.All = presence.NewShare(mode, until, nil, before.All)
+	want.All = model.NewShare(mode, until, nil, before.All)
 	want.AllRev = u.AllRev
 	require.Equal(t, want, u)
 	require.Equal(t, want.All != before.All, u.AllRev > before.AllRev, "S3")
-	r.model.users[id] = u
+	r.reference.users[id] = u
 }
 
 func (r *modelRun) eraseOne(t *rapid.T) {
@@ -481,14 +482,14 @@ func (r *modelRun) eraseOne(t *rapid.T) {
 		return
 	}
 	id := r.pick(t, "user")
-	_, ok := r.model.users[id]
+	_, ok := r.reference.users[id]
 	e, err := r.Erase(context.Background(), id)
 	if !ok {
 		require.ErrorIs(t, err, store.ErrNotFound)
 		return
 	}
 	require.NoError(t, err)
-	require.Equal(t, r.model.erase(id), e.Friends)
+	require.Equal(t, r.reference.erase(id), e.Friends)
 	for _, friend := range e.Friends {
 		require.Greater(t, e.Rev, r.revs[way{friend, id}], "S3")
 	}
@@ -497,7 +498,7 @@ func (r *modelRun) eraseOne(t *rapid.T) {
 
 func (r *modelRun) compare(t *rapid.T) {
 	for _, id := range r.ids {
-		want, ok := r.model.users[id]
+		want, ok := r.reference.users[id]
 		if !ok {
 			_, err := r.Friends(context.Background(), id)
 			require.ErrorIs(t, err, store.ErrNotFound, "S6")
@@ -509,13 +510,13 @@ func (r *modelRun) compare(t *rapid.T) {
 		for _, f := range all {
 			w := way{id, f.Friend}
 			friends = append(friends, f.Friend)
-			require.Equal(t, r.model.shares[w], f.Mine)
-			require.Equal(t, r.model.shares[w.back()], f.Theirs)
-			require.Equal(t, r.model.users[f.Friend].Public, f.Public)
+			require.Equal(t, r.reference.shares[w], f.Mine)
+			require.Equal(t, r.reference.shares[w.back()], f.Theirs)
+			require.Equal(t, r.reference.users[f.Friend].Public, f.Public)
 			require.GreaterOrEqual(t, f.Rev, r.revs[w], "S3")
 			r.revs[w] = f.Rev
 		}
-		require.Equal(t, r.model.friends(id), friends, "S2")
-		require.Equal(t, r.model.requests(id), r.requests(t, id))
+		require.Equal(t, r.reference.friends(id), friends, "S2")
+		require.Equal(t, r.reference.requests(id), r.requests(t, id))
 	}
 }

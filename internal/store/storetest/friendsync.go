@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -62,7 +63,7 @@ func testReplaceFriends(t *testing.T, s *fixture, db store.Database) {
 			require.Equal(t, r.Changes, log.next(), name)
 			if r.Changes[0].Pair == nil {
 				require.Equal(t, []store.ImportedPair{{p[2].Ref(), p[3].Ref()}}, r.Changes[0].Imported)
-				require.Equal(t, [2]presence.Share{}, [2]presence.Share{want.A.Mine, want.B.Mine}, name)
+				require.Equal(t, [2]model.Share{}, [2]model.Share{want.A.Mine, want.B.Mine}, name)
 				continue
 			}
 			want.A.Friend, want.A.Public, want.B.Friend, want.B.Public = p[3].ID, p[3].Public, p[2].ID, p[2].Public
@@ -87,7 +88,7 @@ func testReplaceFriendsSkips(t *testing.T, s *fixture, db store.Database) {
 	s.do(t, store.Befriend, stays.ID, leaves.ID)
 	s.do(t, store.Block, blocker.ID, me.ID)
 	s.do(t, store.Block, me.ID, blocked.ID)
-	require.NoError(t, choices.Choose(ctx, leaves.ID, presence.AlertChoice{Friend: me.Public, Near: true}))
+	require.NoError(t, choices.Choose(ctx, leaves.ID, model.AlertChoice{Friend: me.Public, Near: true}))
 	before := s.friend(t, me.ID, stays.ID)
 
 	list := append(publicIDs(blocked, stays, comes, comes, stays, blocker), "nobody", "nobody")
@@ -96,9 +97,9 @@ func testReplaceFriendsSkips(t *testing.T, s *fixture, db store.Database) {
 	skipped := []presence.PublicID{blocked.Public, blocker.Public, "nobody"}
 	require.Equal(t, store.Replacement{Added: 1, Removed: 1, Skipped: skipped, Changes: r.Changes}, r)
 	_, friends := s.friends(t, me.ID)
-	require.Equal(t, []presence.Friendship{before, s.friend(t, me.ID, comes.ID)}, friends)
+	require.Equal(t, []model.Friendship{before, s.friend(t, me.ID, comes.ID)}, friends)
 	_, theirs := s.friends(t, leaves.ID)
-	require.Equal(t, []presence.Friendship{s.friend(t, leaves.ID, stays.ID)}, theirs)
+	require.Equal(t, []model.Friendship{s.friend(t, leaves.ID, stays.ID)}, theirs)
 
 	log := readLog(t, db)
 	returns(t, store.Replacement{Skipped: skipped})(lists.ReplaceFriends(ctx, me.Public, list))
@@ -111,7 +112,7 @@ func testReplaceFriendsSkips(t *testing.T, s *fixture, db store.Database) {
 	s.do(t, store.Befriend, me.ID, leaves.ID)
 	chosen, err := choices.Choices(ctx, leaves.ID)
 	require.NoError(t, err)
-	require.NotContains(t, chosen, presence.AlertChoice{Friend: me.Public, Near: true}, "a choice ends with the friendship")
+	require.NotContains(t, chosen, model.AlertChoice{Friend: me.Public, Near: true}, "a choice ends with the friendship")
 }
 
 func testReplaceFullFriendList(t *testing.T, s *fixture, db store.Database) {

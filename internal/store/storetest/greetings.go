@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -16,7 +17,7 @@ import (
 const oneDay presence.Millis = 24 * 3_600_000
 
 var (
-	hello   = presence.Greeting{Name: "alias", Text: "<b>hello</b>"}
+	hello   = model.Greeting{Name: "alias", Text: "<b>hello</b>"}
 	opening = greeting.Opening{Text: hello.Text, Own: greeting.Profile{Name: hello.Name}}
 )
 
@@ -71,12 +72,12 @@ func (s strangers) people(a store.User) store.People {
 func testGreetingAlias(t *testing.T, s strangers) {
 	ctx, a, b := t.Context(), s.user(t), s.user(t)
 	renameIsTold := func() bool {
-		shown, err := s.SetCard(ctx, a.ID, presence.CardChange{Name: new(string(s.name())), Color: new("#123456")})
+		shown, err := s.SetCard(ctx, a.ID, model.CardChange{Name: new(string(s.name())), Color: new("#123456")})
 		require.NoError(t, err)
 		return slices.Contains(shown.Viewers, b.ID)
 	}
-	masked := func(text string) []presence.Person {
-		return []presence.Person{{User: a.Public, Card: presence.Card{Name: hello.Name}, Greeting: &presence.Greeting{Name: hello.Name, Text: text}}}
+	masked := func(text string) []model.Person {
+		return []model.Person{{User: a.Public, Card: presence.Card{Name: hello.Name}, Greeting: &model.Greeting{Name: hello.Name, Text: text}}}
 	}
 	_, _, err := s.Greeted(ctx, b.ID, a.Public)
 	require.ErrorIs(t, err, store.ErrNotFound)
@@ -269,7 +270,7 @@ func testMatchBeginsWithAreas(t *testing.T, s strangers) {
 				befriend(two[first], two[1-first])
 				f, err := s.Friend(t.Context(), two[0].ID, two[1].ID)
 				require.NoError(t, err, name)
-				require.Equal(t, []presence.Share{{Mode: want}, {Mode: want}}, []presence.Share{f.Mine, f.Theirs}, name)
+				require.Equal(t, []model.Share{{Mode: want}, {Mode: want}}, []model.Share{f.Mine, f.Theirs}, name)
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,7 +21,7 @@ func testUnknownError(t *testing.T, s *fixture) {
 	for range 8 {
 		refused, hider := s.user(t).ID, s.user(t).ID
 		calls = append(calls, func() {
-			_, err := db.OptIn(t.Context(), refused, store.OptIn{Check: func(presence.Meeting) error {
+			_, err := db.OptIn(t.Context(), refused, store.OptIn{Check: func(model.Meeting) error {
 				<-time.After(5 * time.Millisecond)
 				return unknown
 			}})

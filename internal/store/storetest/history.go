@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -28,19 +29,19 @@ var historyTests = []test{
 }
 
 // plain is a fix of which the device sent only what it must.
-func plain(seq uint64, ts presence.Millis) presence.Fix {
+func plain(seq uint64, ts presence.Millis) model.Fix {
 	none := presence.Unset()
-	return presence.Fix{
+	return model.Fix{
 		At: geo.Point{Lat: int32(seq % 900_000_000), Lng: -int32(seq % 1_800_000_000)}, Seq: seq, TS: ts,
 		Accuracy: none, Altitude: none, Speed: none, Heading: none, Battery: none,
 	}
 }
 
-func batch(user presence.UserID, device presence.DeviceID, fixes ...presence.Fix) *presence.Batch {
-	return &presence.Batch{User: user, Device: device, Fixes: fixes}
+func batch(user presence.UserID, device model.DeviceID, fixes ...model.Fix) *model.Batch {
+	return &model.Batch{User: user, Device: device, Fixes: fixes}
 }
 
-func (s *fixture) append(t tb, batches ...*presence.Batch) {
+func (s *fixture) append(t tb, batches ...*model.Batch) {
 	t.Helper()
 	require.NoError(t, s.Append(context.Background(), batches))
 }
@@ -83,7 +84,7 @@ func requireRows(t tb, want, got []store.HistoryRow) {
 }
 
 type rowBits struct {
-	device   presence.DeviceID
+	device   model.DeviceID
 	lat, lng int32
 	seq      uint64
 	ts, sent presence.Millis
@@ -121,7 +122,7 @@ func testFields(t *testing.T, s *fixture) {
 	var want []store.HistoryRow
 	for i := range 7 * len(floats) { // every value in every field
 		pick := func(n int) float32 { return floats[(i/n)%len(floats)] }
-		want = append(want, store.HistoryRow{Device: "phone", Fix: presence.Fix{
+		want = append(want, store.HistoryRow{Device: "phone", Fix: model.Fix{
 			At: places[i%len(places)], Seq: uint64(i), TS: now + presence.Millis(i), Sent: sents[(i/3)%len(sents)],
 			Accuracy: pick(1), Altitude: pick(2), Speed: pick(3), Heading: pick(5), Battery: pick(7), Mock: i%3 == 0,
 		}})
@@ -130,7 +131,7 @@ func testFields(t *testing.T, s *fixture) {
 		want = append(want, store.HistoryRow{Device: "phone", Fix: plain(seq, now+1000)})
 	}
 	want = append(want, store.HistoryRow{Device: "phone", Fix: plain(math.MaxUint64, now+2000)})
-	for _, device := range []presence.DeviceID{"d", "~", presence.DeviceID(strings.Repeat("x", presence.MaxIDLength)), " '\"\\%"} {
+	for _, device := range []model.DeviceID{"d", "~", model.DeviceID(strings.Repeat("x", presence.MaxIDLength)), " '\"\\%"} {
 		want = append(want, store.HistoryRow{Device: device, Fix: plain(7, now+3000)})
 	}
 	for _, ts := range []presence.Millis{-1 << 40, 0, 1, 1 << 42} {
@@ -156,15 +157,15 @@ func inOrder(a, b store.HistoryRow) int {
 // identity is what makes two rows the same.
 type identity struct {
 	user   presence.UserID
-	device presence.DeviceID
+	device model.DeviceID
 	seq    uint64
 	stamp  presence.Millis
 }
 
 // twin is history that is too simple to be wrong.
-type twin map[identity]presence.Fix
+type twin map[identity]model.Fix
 
-func (w twin) append(batches []*presence.Batch) {
+func (w twin) append(batches []*model.Batch) {
 	for _, b := range batches {
 		for _, f := range b.Fixes {
 			id := identity{b.User, b.Device, f.Seq, f.Stamp()}
@@ -187,9 +188,9 @@ func (w twin) query(user presence.UserID, from, to presence.Millis) (rows []stor
 
 // drawBatches makes batches of few users, devices, times and seqs, so that most
 // rows meet others like them.
-func drawBatches(t *rapid.T, users []presence.UserID) (batches []*presence.Batch) {
+func drawBatches(t *rapid.T, users []presence.UserID) (batches []*model.Batch) {
 	for range rapid.IntRange(1, 6).Draw(t, "batches") {
-		b := batch(rapid.SampledFrom(users).Draw(t, "user"), rapid.SampledFrom([]presence.DeviceID{"a", "b", "default"}).Draw(t, "device"))
+		b := batch(rapid.SampledFrom(users).Draw(t, "user"), rapid.SampledFrom([]model.DeviceID{"a", "b", "default"}).Draw(t, "device"))
 		for range rapid.IntRange(0, 12).Draw(t, "fixes") {
 			f := plain(rapid.Uint64Range(0, 6).Draw(t, "seq"), now+presence.Millis(rapid.IntRange(-20, 20).Draw(t, "ts")))
 			// The server's time, what the device sent, or both and they differ.
@@ -206,7 +207,7 @@ func testOnce(t *testing.T, s *fixture) {
 	rapid.Check(t, func(t *rapid.T) {
 		users := []presence.UserID{s.user(t).ID, s.user(t).ID, s.user(t).ID}
 		w := twin{}
-		var sent []*presence.Batch
+		var sent []*model.Batch
 		for range rapid.IntRange(1, 6).Draw(t, "appends") {
 			batches := drawBatches(t, users)
 			// A client that got no ack sends again, in other company.
@@ -261,7 +262,7 @@ func testNobody(t *testing.T, s *fixture) {
 func testApart(t *testing.T, s *fixture) {
 	users := s.people(t, 4)
 	for i, u := range users {
-		for _, device := range []presence.DeviceID{"a", "b", "ab", ""} {
+		for _, device := range []model.DeviceID{"a", "b", "ab", ""} {
 			f := plain(1, now)
 			f.Speed = float32(i)
 			s.append(t, batch(u.ID, device, f))
@@ -280,7 +281,7 @@ func testApart(t *testing.T, s *fixture) {
 func testOneMoment(t *testing.T, s *fixture) {
 	u, other := s.user(t), s.user(t)
 	var want []store.HistoryRow
-	for _, device := range []presence.DeviceID{"a", "b"} {
+	for _, device := range []model.DeviceID{"a", "b"} {
 		b := batch(u.ID, device)
 		for seq := range uint64(1500) {
 			b.Fixes = append(b.Fixes, plain(seq, now))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -97,7 +98,7 @@ func testKickedInvitees(t *testing.T, s *fixture) {
 			announced, err := db.Invitees(t.Context(), p.id, store.Operator, kicked, now)
 			require.NoError(t, err)
 			require.ElementsMatch(t, removed, p.names(func(u store.User) bool {
-				return slices.ContainsFunc(announced, func(s presence.Stay) bool { return s.User == u.ID })
+				return slices.ContainsFunc(announced, func(s model.Stay) bool { return s.User == u.ID })
 			}))
 
 			spared := slices.DeleteFunc(p.names(p.belongs), func(name string) bool { return name == "max" || slices.Contains(removed, name) })

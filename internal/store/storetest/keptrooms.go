@@ -6,11 +6,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
-func (s *fixture) keptRoom(t *testing.T, owner presence.UserID) (store.KeptRooms, presence.RoomKey) {
+func (s *fixture) keptRoom(t *testing.T, owner presence.UserID) (store.KeptRooms, model.RoomKey) {
 	db := s.Database
 	r, stay, err := s.CreateRoom(t.Context(), store.NewRoom{ID: "r", Owner: owner, Open: true, Capacity: 9, Until: now + 1000, Keep: true}, now)
 	require.NoError(t, err)
@@ -65,8 +66,8 @@ func testKeptPositions(t *testing.T, s *fixture) {
 		require.NoError(t, err)
 		return stay.Visit
 	}
-	shownAfter := func(p *presence.KeptPosition) bool {
-		require.NoError(t, db.SaveRoomPositions(ctx, []*presence.KeptPosition{p}))
+	shownAfter := func(p *model.KeptPosition) bool {
+		require.NoError(t, db.SaveRoomPositions(ctx, []*model.KeptPosition{p}))
 		all, err := db.RoomMembers(ctx, key, nil, now)
 		require.NoError(t, err)
 		last := all[len(all)-1]
@@ -125,7 +126,7 @@ func testKeptPositions(t *testing.T, s *fixture) {
 			}
 		},
 	} {
-		p := &presence.KeptPosition{Room: key, User: ann, Rev: join(), Taken: now, Exact: &presence.Position{At: geo.Point{Lat: 1, Lng: 2}}}
+		p := &model.KeptPosition{Room: key, User: ann, Rev: join(), Taken: now, Exact: &presence.Position{At: geo.Point{Lat: 1, Lng: 2}}}
 		require.True(t, shownAfter(p), "before restriction %d", i)
 		restrict(true)
 		require.False(t, shownAfter(p), "during restriction %d", i)

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/revision"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -25,7 +26,7 @@ func testLogins(t *testing.T, s *fixture, db store.Database) {
 	succeeds(t)(db.Erase(ctx, friends[3].ID))
 	succeeds(t)(db.SetShare(ctx, me.ID, friends[2].ID, presence.Area, now, new(presence.None)))
 	succeeds(t)(db.SetShare(ctx, friends[0].ID, me.ID, presence.None, 0, nil))
-	want := store.Login{Places: []presence.Place{place(1, -2), place(-3, 4)}, Lead: "state"}
+	want := store.Login{Places: []model.Place{place(1, -2), place(-3, 4)}, Lead: "state"}
 	for i, p := range want.Places {
 		require.NoError(t, db.SavePlace(ctx, me.ID, i, p))
 	}
@@ -62,9 +63,9 @@ func checkLoginWithWatchlist(t *testing.T, s *fixture, db store.Database, before
 	require.Equal(t, before.Friends, l.Friends)
 	require.Nil(t, w)
 
-	_, _, err = db.PutGeofence(ctx, me, presence.Geofence{ID: "home", Radius: 100}, &presence.Fence{}, now)
+	_, _, err = db.PutGeofence(ctx, me, model.Geofence{ID: "home", Radius: 100}, &model.Fence{}, now)
 	require.NoError(t, err)
-	require.NoError(t, db.Choose(ctx, me, presence.AlertChoice{Friend: before.Friends[1].Public, Near: true}))
+	require.NoError(t, db.Choose(ctx, me, model.AlertChoice{Friend: before.Friends[1].Public, Near: true}))
 	newest := s.do(t, store.Befriend, me, s.user(t).ID).A
 	l, w, err = logins.LoginWithWatchlist(ctx, me)
 	require.NoError(t, err)

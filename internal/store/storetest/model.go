@@ -4,16 +4,17 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
-// model is a store of users and friendships that is too simple to be wrong.
-type model struct {
+// reference is a store of users and friendships that is too simple to be wrong.
+type reference struct {
 	users   map[presence.UserID]store.User
-	shares  map[way]presence.Share // of friendships, each way
-	kept    map[way]presence.Share // of friendships that ended
-	asked   []way                  // oldest first
+	shares  map[way]model.Share // of friendships, each way
+	kept    map[way]model.Share // of friendships that ended
+	asked   []way               // oldest first
 	blocked map[way]bool
 	removed map[way]bool // friendships that a user has ended, in both directions
 }
@@ -23,12 +24,12 @@ type way struct{ from, to presence.UserID }
 
 func (w way) back() way { return way{w.to, w.from} }
 
-func newModel() *model {
-	return &model{users: map[presence.UserID]store.User{}, shares: map[way]presence.Share{}, kept: map[way]presence.Share{}, blocked: map[way]bool{}, removed: map[way]bool{}}
+func newModel() *reference {
+	return &reference{users: map[presence.UserID]store.User{}, shares: map[way]model.Share{}, kept: map[way]model.Share{}, blocked: map[way]bool{}, removed: map[way]bool{}}
 }
 
 // do says which of Became, Ended and Requested must happen.
-func (m *model) do(op store.Op, w way) (what store.Outcome, err error) {
+func (m *reference) do(op store.Op, w way) (what store.Outcome, err error) {
 	_, a := m.users[w.from]
 	_, b := m.users[w.to]
 	switch {
@@ -93,22 +94,22 @@ func (m *model) do(op store.Op, w way) (what store.Outcome, err error) {
 	return what, nil
 }
 
-func (m *model) relation(w way) presence.Relation {
+func (m *reference) relation(w way) model.Relation {
 	_, friends := m.shares[w]
 	switch {
 	case friends:
-		return presence.Friends
+		return model.Friends
 	case slices.Contains(m.asked, w):
-		return presence.Asked
+		return model.Asked
 	case slices.Contains(m.asked, w.back()):
-		return presence.Asking
+		return model.Asking
 	case m.blocked[w]:
-		return presence.Blocked
+		return model.Blocked
 	}
-	return presence.Unrelated
+	return model.Unrelated
 }
 
-func (m *model) befriend(w way) (what store.Outcome) {
+func (m *reference) befriend(w way) (what store.Outcome) {
 	for _, w := range []way{w, w.back()} {
 		m.unask(w)
 		m.shares[w] = m.kept[w]
@@ -119,7 +120,7 @@ func (m *model) befriend(w way) (what store.Outcome) {
 	return what
 }
 
-func (m *model) end(w way) {
+func (m *reference) end(w way) {
 	for _, w := range []way{w, w.back()} {
 		if share, friends := m.shares[w]; friends {
 			m.kept[w], m.removed[w] = share, true
@@ -128,22 +129,22 @@ func (m *model) end(w way) {
 	}
 }
 
-func (m *model) unask(w way) {
+func (m *reference) unask(w way) {
 	m.asked = slices.DeleteFunc(m.asked, func(o way) bool { return o == w })
 }
 
-func (m *model) erase(id presence.UserID) (friends []presence.UserID) {
+func (m *reference) erase(id presence.UserID) (friends []presence.UserID) {
 	friends = m.friends(id)
 	delete(m.users, id)
 	touches := func(w way) bool { return w.from == id || w.to == id }
-	maps.DeleteFunc(m.shares, func(w way, _ presence.Share) bool { return touches(w) })
-	maps.DeleteFunc(m.kept, func(w way, _ presence.Share) bool { return touches(w) })
+	maps.DeleteFunc(m.shares, func(w way, _ model.Share) bool { return touches(w) })
+	maps.DeleteFunc(m.kept, func(w way, _ model.Share) bool { return touches(w) })
 	maps.DeleteFunc(m.blocked, func(w way, _ bool) bool { return touches(w) })
 	m.asked = slices.DeleteFunc(m.asked, touches)
 	return friends
 }
 
-func (m *model) friends(id presence.UserID) (friends []presence.UserID) {
+func (m *reference) friends(id presence.UserID) (friends []presence.UserID) {
 	for w := range m.shares {
 		if w.from == id {
 			friends = append(friends, w.to)
@@ -153,7 +154,7 @@ func (m *model) friends(id presence.UserID) (friends []presence.UserID) {
 	return friends
 }
 
-func (m *model) requests(id presence.UserID) (askers []presence.PublicID) {
+func (m *reference) requests(id presence.UserID) (askers []presence.PublicID) {
 	for _, w := range m.asked {
 		if w.to == id {
 			askers = append(askers, m.users[w.from].Public)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
@@ -20,7 +21,7 @@ func atNow(ctx context.Context) context.Context {
 }
 
 func (s talk) enter(u store.User, pool string, until, at presence.Millis) {
-	change := presence.MeetingChange{Until: until, Pool: &pool}
+	change := model.MeetingChange{Until: until, Pool: &pool}
 	succeeds(s.t)(s.OptIn(s.t.Context(), u.ID, store.OptIn{MeetingChange: change, Now: at}))
 }
 
@@ -37,7 +38,7 @@ func testOptInIdentity(t *testing.T, s talk) {
 	const end = now + 2*oneDay
 	for name, c := range map[string]struct {
 		before func(store.User)
-		want   presence.Share
+		want   model.Share
 	}{
 		"renewal":        {func(store.User) {}, areaUntil(end)},
 		"opt-out":        {func(a store.User) { s.optIn(a, 0, now) }, matchEnded},
@@ -54,18 +55,18 @@ func testOptInIdentity(t *testing.T, s talk) {
 }
 
 func testOptInShares(t *testing.T, s talk) {
-	exactUntil := func(end presence.Millis) presence.Share { return presence.Share{Until: end, Then: presence.None} }
-	for name, c := range map[string]struct{ set, renewed, ended presence.Share }{
+	exactUntil := func(end presence.Millis) model.Share { return model.Share{Until: end, Then: presence.None} }
+	for name, c := range map[string]struct{ set, renewed, ended model.Share }{
 		"as long as the opt-in": {exactUntil(now + oneDay), exactUntil(now + 10), matchEnded},
 		"shorter":               {areaUntil(now + 5), areaUntil(now + 5), matchEnded},
 		"longer":                {exactUntil(now + 3*oneDay), exactUntil(now + 3*oneDay), exactUntil(now + 3*oneDay)},
-		"followed by the area":  {presence.Share{Until: now + 20, Then: presence.Area}, presence.Share{Until: now + 20, Then: presence.Area}, presence.Share{Until: now + 20, Then: presence.Area}},
+		"followed by the area":  {model.Share{Until: now + 20, Then: presence.Area}, model.Share{Until: now + 20, Then: presence.Area}, model.Share{Until: now + 20, Then: presence.Area}},
 	} {
 		for _, former := range []bool{false, true} {
 			a, b := s.greeter()
 			s.do(t, store.Accept, b.ID, a.ID)
 			succeeds(t)(s.SetShare(t.Context(), a.ID, b.ID, c.set.Mode, c.set.Until, &c.set.Then))
-			shareAfter := func(ends ...presence.Millis) presence.Share {
+			shareAfter := func(ends ...presence.Millis) model.Share {
 				if former {
 					s.do(t, store.Remove, b.ID, a.ID)
 				}
@@ -85,7 +86,7 @@ func testPoolRemoval(t *testing.T, s talk) {
 	ctx := atNow(t.Context())
 	a, b := s.greeter()
 	s.do(t, store.Accept, b.ID, a.ID)
-	for _, pools := range []presence.Pools{"club", "club\nfair", "fair"} {
+	for _, pools := range []model.Pools{"club", "club\nfair", "fair"} {
 		require.NoError(t, s.db.SetPools(ctx, a.ID, pools))
 		require.Equal(t, areaUntil(now+oneDay), s.share(a, b), pools)
 	}
@@ -96,13 +97,13 @@ func testPoolRemoval(t *testing.T, s talk) {
 }
 
 func testUnnamedPool(t *testing.T, s talk) {
-	optIn := func(u store.User, ofToken presence.Pools, pool *string, at presence.Millis) (string, error) {
-		change := presence.MeetingChange{Until: at + 10, Pool: pool}
+	optIn := func(u store.User, ofToken model.Pools, pool *string, at presence.Millis) (string, error) {
+		change := model.MeetingChange{Until: at + 10, Pool: pool}
 		m, err := s.OptIn(t.Context(), u.ID, store.OptIn{MeetingChange: change, Now: at, Pools: ofToken})
 		return m.Pool, err
 	}
 	for _, c := range []struct {
-		ofInvite, ofToken presence.Pools
+		ofInvite, ofToken model.Pools
 		listed            string
 	}{{"fair", "", `"fair"`}, {"", "fair", `"fair"`}, {"fair", "fair\nclub", `"club", "fair"`}} {
 		u := s.user(t)
@@ -137,7 +138,7 @@ func testRequestID(t *testing.T, s talk) {
 	s.do(t, store.Request, a.ID, b.ID) // by name, which must not tie her account to her alias
 	require.Equal(t, []presence.PublicID{presence.PublicID(id)}, s.requests(t, b.ID))
 	erased, err := s.Erase(ctx, a.ID)
-	returns(t, []store.Related{{User: b.ID, List: presence.Asking, GreetingID: presence.PublicID(id)}})(erased.Others, err)
+	returns(t, []store.Related{{User: b.ID, List: model.Asking, GreetingID: presence.PublicID(id)}})(erased.Others, err)
 
 	c := s.user(t)
 	s.do(t, store.Greet, c.ID, b.ID) // a request without a greeting
@@ -152,7 +153,7 @@ func testKnownMatches(t *testing.T, s talk) {
 	require.True(t, s.do(t, store.Accept, b.ID, a.ID).Match)
 	require.NoError(t, s.db.CloseGreeting(ctx, a.ID, s.greetings(a)[0].ID, now))
 	require.True(t, s.people(b).Friends[0].Match)
-	for share, shared := range map[presence.Share]bool{
+	for share, shared := range map[model.Share]bool{
 		{Mode: presence.Exact}: true,
 		{Mode: presence.None, Until: now + 5, Then: presence.Area}: true,
 		{Mode: presence.None}: false,

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -22,7 +23,7 @@ var pageTests = []test{
 }
 
 // fill appends n fixes, one a second from now on.
-func (s *fixture) fill(t tb, user presence.UserID, device presence.DeviceID, n int) (rows []store.HistoryRow) {
+func (s *fixture) fill(t tb, user presence.UserID, device model.DeviceID, n int) (rows []store.HistoryRow) {
 	t.Helper()
 	b := batch(user, device)
 	for i := range n {
@@ -74,8 +75,8 @@ func testPagesTogether(t *testing.T, s *fixture) {
 		writers.Go(func() {
 			for i := range n {
 				ts := now + presence.Millis(i*7919%(2*n*1000))
-				device := presence.DeviceID([]string{"late-0", "late-1"}[w])
-				err := s.Append(context.Background(), []*presence.Batch{
+				device := model.DeviceID([]string{"late-0", "late-1"}[w])
+				err := s.Append(context.Background(), []*model.Batch{
 					batch(u.ID, device, plain(uint64(i), ts)), batch(other.ID, device, plain(uint64(i), ts)),
 				})
 				assert.NoError(t, err)

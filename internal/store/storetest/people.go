@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -13,11 +14,11 @@ import (
 func testPeople(t *testing.T, s *fixture) {
 	ctx := context.Background()
 	me := s.user(t)
-	make5 := func(do func(u store.User)) (people []presence.Person) {
+	make5 := func(do func(u store.User)) (people []model.Person) {
 		for range 5 {
 			u := s.user(t)
 			do(u)
-			people = append(people, presence.Person{User: u.Public})
+			people = append(people, model.Person{User: u.Public})
 		}
 		return people
 	}
@@ -46,10 +47,10 @@ func testPeople(t *testing.T, s *fixture) {
 		after = friends[i].User // numbered, so in order
 		require.Equal(t, []store.Person{{
 			Friendship: s.friend(t, me.ID, p.Friends[0].Friend),
-			All:        presence.Share{Mode: presence.None},
+			All:        model.Share{Mode: presence.None},
 			Since:      now - 1,
 		}}, p.Friends)
-		require.Equal(t, presence.Share{Mode: presence.Area, Until: now + 5, Then: presence.None}, p.Friends[0].Theirs)
+		require.Equal(t, model.Share{Mode: presence.Area, Until: now + 5, Then: presence.None}, p.Friends[0].Theirs)
 		require.Equal(t, after, p.Friends[0].Public)
 	}
 	_, err := s.People(ctx, me.ID+1000, "", 1)

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -16,11 +17,11 @@ var placeTests = []test{
 	{"S6_EndWithTheUser", testPlacesErased},
 }
 
-func place(lat, lng int32) presence.Place {
-	return presence.Place{At: geo.Point{Lat: lat, Lng: lng}, Cell: geo.Point{Lat: lat + 1000, Lng: lng}, Days: 3, Last: 20_000}
+func place(lat, lng int32) model.Place {
+	return model.Place{At: geo.Point{Lat: lat, Lng: lng}, Cell: geo.Point{Lat: lat + 1000, Lng: lng}, Days: 3, Last: 20_000}
 }
 
-func (s *fixture) places(t tb, id presence.UserID) []presence.Place {
+func (s *fixture) places(t tb, id presence.UserID) []model.Place {
 	t.Helper()
 	all, err := s.Places(context.Background(), id)
 	require.NoError(t, err)
@@ -31,8 +32,8 @@ func testPlaces(t *testing.T, s *fixture) {
 	ctx := context.Background()
 	me, other := s.user(t), s.user(t)
 	require.Empty(t, s.places(t, me.ID))
-	var want []presence.Place
-	for i := range presence.MaxPlaces {
+	var want []model.Place
+	for i := range model.MaxPlaces {
 		want = append(want, place(int32(-i), -1_800_000_000))
 		require.NoError(t, s.SavePlace(ctx, me.ID, i, want[i]))
 	}
@@ -41,7 +42,7 @@ func testPlaces(t *testing.T, s *fixture) {
 	require.NoError(t, s.SavePlace(ctx, me.ID, 3, want[3]))
 	require.Equal(t, want, s.places(t, me.ID))
 	require.Empty(t, s.places(t, other.ID))
-	for _, index := range []int{-1, presence.MaxPlaces} {
+	for _, index := range []int{-1, model.MaxPlaces} {
 		require.Error(t, s.SavePlace(ctx, me.ID, index, want[0]))
 	}
 	require.Equal(t, want, s.places(t, me.ID))

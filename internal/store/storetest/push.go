@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -13,7 +14,7 @@ import (
 // PushDatabase is a database with a way to queue messages, which store.Push leaves to other calls.
 type PushDatabase interface {
 	store.Database
-	EnqueuePush(viewers []presence.UserID, about presence.UserID, a *presence.Alert, now presence.Millis) error
+	EnqueuePush(viewers []presence.UserID, about presence.UserID, a *model.Alert, now presence.Millis) error
 }
 
 // RunPush tests store.Push and store.PushClaims. Each call of open returns an empty database.
@@ -45,21 +46,21 @@ type pushFixture struct {
 }
 
 // subscription returns one whose service is the first letter of its id.
-func subscription(u store.User, id string, device presence.DeviceID) store.PushSubscription {
+func subscription(u store.User, id string, device model.DeviceID) store.PushSubscription {
 	return store.PushSubscription{
 		ID: id, User: u.ID, Service: id[:1],
-		PushSubscription: presence.PushSubscription{Endpoint: "https://push.example/" + id, P256DH: "point", Auth: "secret", Device: device},
+		PushSubscription: model.PushSubscription{Endpoint: "https://push.example/" + id, P256DH: "point", Auth: "secret", Device: device},
 	}
 }
 
-func (p *pushFixture) subscribe(u store.User, id string, device presence.DeviceID, at presence.Millis) {
+func (p *pushFixture) subscribe(u store.User, id string, device model.DeviceID, at presence.Millis) {
 	p.t.Helper()
 	require.NoError(p.t, p.db.AddPushSubscription(p.t.Context(), subscription(u, id, device), at))
 }
 
-func (p *pushFixture) enqueue(to, about store.User, kind presence.AlertKind, ts presence.Millis) {
+func (p *pushFixture) enqueue(to, about store.User, kind model.AlertKind, ts presence.Millis) {
 	p.t.Helper()
-	require.NoError(p.t, p.db.EnqueuePush([]presence.UserID{to.ID}, about.ID, &presence.Alert{Kind: kind, User: about.Public, TS: ts}, now))
+	require.NoError(p.t, p.db.EnqueuePush([]presence.UserID{to.ID}, about.ID, &model.Alert{Kind: kind, User: about.Public, TS: ts}, now))
 }
 
 // due returns the first message of each queue that is due. Its claims end at once.
@@ -94,11 +95,11 @@ func testPushMessage(p *pushFixture) {
 	p.subscribe(p.ann, "a", "", now)
 	p.subscribe(p.bob, "b", "", now)
 	p.putPlace(p.bob, now)
-	want := presence.Alert{Kind: presence.PlaceAlert, User: p.bob.Public, On: true, TS: 7, Place: "home", Name: "Chez Zoé"}
+	want := model.Alert{Kind: model.PlaceAlert, User: p.bob.Public, On: true, TS: 7, Place: "home", Name: "Chez Zoé"}
 	located := want
 	located.Located, located.Accuracy = true, 5
 	require.NoError(t, p.db.EnqueuePush([]presence.UserID{p.ann.ID}, p.bob.ID, &located, now))
-	succeeds(t)(p.db.SetCard(t.Context(), p.bob.ID, presence.CardChange{Name: new("Bob")}))
+	succeeds(t)(p.db.SetCard(t.Context(), p.bob.ID, model.CardChange{Name: new("Bob")}))
 	due := p.due(false, now-1000) // the sender's clock is behind
 	require.Len(t, due, 1)
 	require.Equal(t, store.PushMessage{ID: due[0].ID, To: subscription(p.ann, "a", ""), Alert: &want, UserName: "Bob", Queued: now}, due[0])
@@ -107,10 +108,10 @@ func testPushMessage(p *pushFixture) {
 
 func testPushSubscriptions(p *pushFixture) {
 	t, ctx := p.t, p.t.Context()
-	for i := range presence.MaxPushSubscriptions {
+	for i := range model.MaxPushSubscriptions {
 		p.subscribe(p.ann, fmt.Sprint("a", i), "", now+presence.Millis(i))
 	}
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 1)
+	p.enqueue(p.ann, p.bob, model.NearAlert, 1)
 	p.subscribe(p.ann, "a0", "", now+20) // renewed, so a1 is the oldest
 	p.subscribe(p.ann, "new", "", now-1) // kept, although its node's clock is behind
 	p.subscribe(p.bob, "a2", "", now)
@@ -119,7 +120,7 @@ func testPushSubscriptions(p *pushFixture) {
 	require.ErrorIs(t, p.db.DeletePushSubscription(ctx, p.ann.ID, "a3"), store.ErrNotFound)
 	p.subscribe(p.ann, "a3", "", now)
 	require.ElementsMatch(t, []string{"a0:1", "a4:1", "a5:1", "a6:1", "a7:1", "a8:1", "a9:1"}, p.drain(false))
-	p.enqueue(p.bob, p.ann, presence.NearAlert, 2)
+	p.enqueue(p.bob, p.ann, model.NearAlert, 2)
 	require.Equal(t, []string{"a2:2"}, p.drain(false))
 	require.NoError(t, p.db.DeletePushSubscription(ctx, p.ann.ID, "new"))
 }
@@ -127,7 +128,7 @@ func testPushSubscriptions(p *pushFixture) {
 func testPushOrder(p *pushFixture) {
 	t := p.t
 	p.subscribe(p.ann, "a", "", now)
-	for i, kind := range []presence.AlertKind{presence.NearAlert, presence.SOSAlert, presence.BatteryAlert, presence.SOSAlert} {
+	for i, kind := range []model.AlertKind{model.NearAlert, model.SOSAlert, model.BatteryAlert, model.SOSAlert} {
 		p.enqueue(p.ann, p.bob, kind, presence.Millis(i))
 	}
 	first := p.due(false, now)[0].ID
@@ -142,18 +143,18 @@ func testPushOrder(p *pushFixture) {
 	require.ErrorIs(t, p.db.DeletePushSubscription(t.Context(), p.ann.ID, "a"), store.ErrNotFound)
 	p.subscribe(p.ann, "a", "", now)
 	p.record(store.PushOutcome{Message: first, Gone: true}) // repeated by a former leader
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 9)
+	p.enqueue(p.ann, p.bob, model.NearAlert, 9)
 	require.Equal(t, []string{"a:9"}, p.drain(false))
 }
 
 func testPushOverflow(p *pushFixture) {
 	t, cy := p.t, p.user(p.t)
 	p.subscribe(p.ann, "a", "", now)
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 1)
-	p.enqueue(p.ann, cy, presence.SOSAlert, 1000)
+	p.enqueue(p.ann, p.bob, model.NearAlert, 1)
+	p.enqueue(p.ann, cy, model.SOSAlert, 1000)
 	want := []string{"a:1000"}
 	for i := range store.MaxPushQueue + 1 {
-		p.enqueue(p.ann, p.bob, presence.SOSAlert, presence.Millis(i))
+		p.enqueue(p.ann, p.bob, model.SOSAlert, presence.Millis(i))
 		if i >= 2 {
 			want = append(want, fmt.Sprint("a:", i))
 		}
@@ -166,7 +167,7 @@ func testPushOverflow(p *pushFixture) {
 func testPushWithheld(p *pushFixture) {
 	t, ctx := p.t, p.t.Context()
 	p.subscribe(p.ann, "a", "", now)
-	p.enqueue(p.ann, p.bob, presence.SOSAlert, 1)
+	p.enqueue(p.ann, p.bob, model.SOSAlert, 1)
 	succeeds(t)(p.db.Suspend(ctx, p.ann.ID))
 	require.True(t, p.due(true, now)[0].Withheld)
 	require.ErrorIs(t, p.db.AddPushSubscription(ctx, subscription(p.ann, "b", ""), now), store.ErrSuspended)
@@ -178,7 +179,7 @@ func testPushWithheld(p *pushFixture) {
 
 func testPushRequest(p *pushFixture) {
 	p.subscribe(p.ann, "a", "", now)
-	p.enqueue(p.ann, p.bob, presence.SOSAlert, 1)
+	p.enqueue(p.ann, p.bob, model.SOSAlert, 1)
 	p.do(p.t, store.Remove, p.ann.ID, p.bob.ID)
 	p.do(p.t, store.Greet, p.user(p.t).ID, p.ann.ID)
 	for i, op := range []store.Op{store.Request, store.Remove, store.Greet, store.Remove, store.Request} {
@@ -191,7 +192,7 @@ func testPushRequest(p *pushFixture) {
 
 func testPushRevocation(p *pushFixture) {
 	t, ctx := p.t, p.t.Context()
-	signIn := func(u store.User, device presence.DeviceID) {
+	signIn := func(u store.User, device model.DeviceID) {
 		key := *secret(string(u.Public) + string(device))
 		require.NoError(t, p.db.AddSignIn(ctx, u.ID, key, now+1))
 		succeeds(t)(p.db.RedeemSignIn(ctx, key, key, device, now))
@@ -203,15 +204,15 @@ func testPushRevocation(p *pushFixture) {
 	p.subscribe(p.ann, "phone", "phone", now)
 	p.subscribe(p.ann, "token", "", now)
 	p.subscribe(p.bob, "bob", "laptop", now)
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 1)
+	p.enqueue(p.ann, p.bob, model.NearAlert, 1)
 	require.NoError(t, p.db.RevokeKey(ctx, p.ann.ID, "laptop"))
 	require.ErrorIs(t, p.db.AddPushSubscription(ctx, subscription(p.ann, "laptop", "laptop"), now), store.ErrNotFound)
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 2)
+	p.enqueue(p.ann, p.bob, model.NearAlert, 2)
 	require.ElementsMatch(t, []string{"phone:1", "token:1", "phone:2", "token:2"}, p.drain(false))
 
 	succeeds(t)(p.disconnect(t, p.ann.ID))
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 3)
-	p.enqueue(p.bob, p.ann, presence.NearAlert, 3)
+	p.enqueue(p.ann, p.bob, model.NearAlert, 3)
+	p.enqueue(p.bob, p.ann, model.NearAlert, 3)
 	require.Equal(t, []string{"bob:3"}, p.drain(false))
 }
 
@@ -219,9 +220,9 @@ func testPushErasure(p *pushFixture) {
 	t, ctx, cy := p.t, p.t.Context(), p.user(p.t)
 	p.subscribe(p.ann, "a", "", now)
 	p.subscribe(p.bob, "b", "", now)
-	p.enqueue(p.ann, cy, presence.NearAlert, 1)
-	p.enqueue(p.bob, p.ann, presence.NearAlert, 2)
-	p.enqueue(p.bob, cy, presence.NearAlert, 3)
+	p.enqueue(p.ann, cy, model.NearAlert, 1)
+	p.enqueue(p.bob, p.ann, model.NearAlert, 2)
+	p.enqueue(p.bob, cy, model.NearAlert, 3)
 	succeeds(t)(p.db.Erase(ctx, p.ann.ID))
 	require.Equal(t, []string{"b:3"}, p.drain(false))
 	require.ErrorIs(t, p.db.DeletePushSubscription(ctx, p.ann.ID, "a"), store.ErrNotFound)

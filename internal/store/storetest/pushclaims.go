@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -59,8 +60,8 @@ func describePush(messages []store.PushMessage) (all []string) {
 // queueTwo gives ann the subscription "a", with the messages 1 and 2.
 func (p *pushFixture) queueTwo() {
 	p.subscribe(p.ann, "a", "", now)
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 1)
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 2)
+	p.enqueue(p.ann, p.bob, model.NearAlert, 1)
+	p.enqueue(p.ann, p.bob, model.NearAlert, 2)
 }
 
 func testPushClaims(p *pushFixture) {
@@ -68,10 +69,10 @@ func testPushClaims(p *pushFixture) {
 	p.queueTwo()
 	first := p.claims(sender1, now, "a:1")
 	p.claims(sender2, now)
-	p.enqueue(p.ann, p.bob, presence.SOSAlert, 3)
+	p.enqueue(p.ann, p.bob, model.SOSAlert, 3)
 	require.Equal(t, []string{"a:3"}, p.drain(true))
 	p.finish(sender1, now+50, first...)
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 4)
+	p.enqueue(p.ann, p.bob, model.NearAlert, 4)
 	p.claims(sender2, now+49)
 	first = p.claims(sender2, now+50, "a:1")
 	require.Equal(t, 1, first[0].Tries)
@@ -91,8 +92,8 @@ func testPushNewest(p *pushFixture) {
 	p.subscribe(p.ann, "a", "", now)
 	p.subscribe(p.bob, "a2", "", now)
 	p.subscribe(p.bob, "a3", "", now)
-	p.enqueue(p.bob, p.bob, presence.NearAlert, 1)
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 2)
+	p.enqueue(p.bob, p.bob, model.NearAlert, 1)
+	p.enqueue(p.ann, p.bob, model.NearAlert, 2)
 	newest := func(limit int) []store.PushMessage {
 		c := pushClaim(sender1, now, limit)
 		c.Newest = true
@@ -129,11 +130,11 @@ func testPushShares(p *pushFixture) {
 		p.subscribe(p.ann, id, "", now)
 	}
 	p.subscribe(p.bob, "a1", "", now)
-	p.enqueue(p.bob, p.ann, presence.NearAlert, 1)
+	p.enqueue(p.bob, p.ann, model.NearAlert, 1)
 	p.finish(sender1, now, p.claim(sender1, now)...)
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 2)
+	p.enqueue(p.ann, p.bob, model.NearAlert, 2)
 	p.subscribe(p.bob, "b1", "", now)
-	p.enqueue(p.bob, p.ann, presence.NearAlert, 3)
+	p.enqueue(p.bob, p.ann, model.NearAlert, 3)
 	// The oldest message is a retry for service a. Then come five for c, and one for b.
 	services := func(limit, retries, running int) (all string) {
 		c := pushClaim(sender1, now, limit)
@@ -158,7 +159,7 @@ func testPushClaimedOverflow(p *pushFixture) {
 	p.queueTwo()
 	first := p.claims(sender1, now, "a:1")
 	for range store.MaxPushQueue - 1 {
-		p.enqueue(p.ann, p.bob, presence.NearAlert, 3)
+		p.enqueue(p.ann, p.bob, model.NearAlert, 3)
 	}
 	require.EqualValues(p.t, 1, p.db.PushOverflows())
 	p.claims(sender2, now)
@@ -173,9 +174,9 @@ func testPushExpiry(p *pushFixture) {
 		return n
 	}
 	p.queueTwo()
-	p.enqueue(p.ann, p.bob, presence.NearAlert, 3)
-	p.enqueue(p.ann, p.bob, presence.SOSAlert, 4)
-	require.NoError(p.t, p.db.EnqueuePush([]presence.UserID{p.ann.ID}, p.bob.ID, &presence.Alert{Kind: presence.NearAlert, TS: 5}, now+1))
+	p.enqueue(p.ann, p.bob, model.NearAlert, 3)
+	p.enqueue(p.ann, p.bob, model.SOSAlert, 4)
+	require.NoError(p.t, p.db.EnqueuePush([]presence.UserID{p.ann.ID}, p.bob.ID, &model.Alert{Kind: model.NearAlert, TS: 5}, now+1))
 	first := p.claim(sender1, now)
 	require.Zero(p.t, expire(now, 2), "the queue is claimed")
 	p.finish(sender1, now+50, first...)
@@ -213,8 +214,8 @@ func testPushConcurrent(p *pushFixture) {
 	for ts := presence.Millis(1); ts <= rounds; ts++ {
 		cy := p.user(t)
 		p.subscribe(p.bob, "a", "", now)
-		require.NoError(t, p.db.EnqueuePush(both, cy.ID, &presence.Alert{Kind: presence.NearAlert}, now-ts%2))
-		require.NoError(t, p.db.EnqueuePush(both, p.bob.ID, &presence.Alert{Kind: presence.NearAlert, TS: ts}, now))
+		require.NoError(t, p.db.EnqueuePush(both, cy.ID, &model.Alert{Kind: model.NearAlert}, now-ts%2))
+		require.NoError(t, p.db.EnqueuePush(both, p.bob.ID, &model.Alert{Kind: model.NearAlert, TS: ts}, now))
 		succeeds(t)(p.db.Erase(ctx, cy.ID))
 		require.NoError(t, p.db.DeletePushSubscription(ctx, p.bob.ID, "a"))
 		for i := range browsers {

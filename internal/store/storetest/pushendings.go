@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -26,8 +27,8 @@ func (p *pushFixture) alerting() alertingStore { return p.db.(alertingStore) }
 
 // putPlace creates the place home, which u is outside of.
 func (p *pushFixture) putPlace(u store.User, at presence.Millis) {
-	home := presence.Geofence{ID: "home", Name: "Clinic", At: geo.Point{Lat: 1, Lng: 1}, Radius: 100}
-	_, _, err := p.alerting().PutGeofence(p.t.Context(), u.ID, home, &presence.Fence{Side: presence.Outside, TS: 1}, at)
+	home := model.Geofence{ID: "home", Name: "Clinic", At: geo.Point{Lat: 1, Lng: 1}, Radius: 100}
+	_, _, err := p.alerting().PutGeofence(p.t.Context(), u.ID, home, &model.Fence{Side: model.Outside, TS: 1}, at)
 	require.NoError(p.t, err)
 }
 
@@ -40,7 +41,7 @@ func (p *pushFixture) newFriends() {
 
 func (p *pushFixture) watchBob() {
 	p.subscribe(p.ann, "a"+string(p.ann.Public), "", now)
-	choice := presence.AlertChoice{Friend: p.bob.Public, Near: true, Places: true, Silent: true, Battery: true}
+	choice := model.AlertChoice{Friend: p.bob.Public, Near: true, Places: true, Silent: true, Battery: true}
 	require.NoError(p.t, p.alerting().Choose(p.t.Context(), p.ann.ID, choice))
 	p.putPlace(p.bob, now-1)
 }
@@ -50,17 +51,17 @@ func (p *pushFixture) causeAlerts() {
 	t, ctx, db := p.t, p.t.Context(), p.alerting()
 	list, err := db.Watchlist(ctx, p.bob.ID)
 	require.NoError(t, err)
-	rules, shares := store.AlertRules{Now: now, Mutual: true, Push: true}, presence.ShareRev(list.AsOf)
-	require.NoError(t, db.Observe(ctx, []*presence.Observation{
-		{Kind: presence.NearAlert, User: p.ann.ID, Friend: p.bob.ID, On: true, TS: now},
-		{Kind: presence.PlaceAlert, User: p.bob.ID, Place: "home", Rev: list.Fences[0].Rev, On: true, TS: now, Shares: shares, AsOf: list.AsOf, Everywhere: true},
-		{Kind: presence.BatteryAlert, User: p.bob.ID, On: true, TS: now, Shares: shares, AsOf: list.AsOf, Everywhere: true},
+	rules, shares := store.AlertRules{Now: now, Mutual: true, Push: true}, model.ShareRev(list.AsOf)
+	require.NoError(t, db.Observe(ctx, []*model.Observation{
+		{Kind: model.NearAlert, User: p.ann.ID, Friend: p.bob.ID, On: true, TS: now},
+		{Kind: model.PlaceAlert, User: p.bob.ID, Place: "home", Rev: list.Fences[0].Rev, On: true, TS: now, Shares: shares, AsOf: list.AsOf, Everywhere: true},
+		{Kind: model.BatteryAlert, User: p.bob.ID, On: true, TS: now, Shares: shares, AsOf: list.AsOf, Everywhere: true},
 	}, rules))
 	silence := store.Silence{Notify: true, Seen: 1, Alerted: 1, Due: now + oneDay}
 	silence.Viewer.ID, silence.Friend.Friend, silence.Friend.Public = p.ann.ID, p.bob.ID, p.bob.Public
 	require.NoError(t, db.SettleSilences(ctx, []store.Silence{silence}, now))
 	for _, on := range []bool{true, false} {
-		succeeds(t)(db.SetSOS(ctx, &presence.Observation{User: p.bob.ID, On: on}, rules))
+		succeeds(t)(db.SetSOS(ctx, &model.Observation{User: p.bob.ID, On: on}, rules))
 	}
 }
 
@@ -175,11 +176,11 @@ func testPushEndings(p *pushFixture) {
 func testPushOfEarlierRelease(p *pushFixture) {
 	for name, e := range p.endings() {
 		p.newFriends()
-		for _, kind := range []presence.AlertKind{
-			presence.NearAlert, presence.PlaceAlert, presence.BatteryAlert, presence.SilentAlert, presence.SOSAlert, presence.SOSAlert,
+		for _, kind := range []model.AlertKind{
+			model.NearAlert, model.PlaceAlert, model.BatteryAlert, model.SilentAlert, model.SOSAlert, model.SOSAlert,
 		} {
-			a := &presence.Alert{Kind: kind, User: p.bob.Public, TS: now}
-			if kind == presence.PlaceAlert {
+			a := &model.Alert{Kind: kind, User: p.bob.Public, TS: now}
+			if kind == model.PlaceAlert {
 				a.Place = "home"
 			}
 			require.NoError(p.t, p.db.EnqueuePush([]presence.UserID{p.ann.ID}, p.bob.ID, a, now))

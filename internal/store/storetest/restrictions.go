@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -59,8 +60,8 @@ func testSidesOf(t *testing.T, s *fixture) {
 		t.Skip("the store has no places")
 	}
 	ann := s.user(t)
-	for id, side := range map[presence.PlaceID]*presence.Fence{"home": {Side: presence.Outside, TS: now - 1000}, "work": {}} {
-		_, _, err := db.PutGeofence(t.Context(), ann.ID, presence.Geofence{ID: id, Radius: 100}, side, now)
+	for id, side := range map[model.PlaceID]*model.Fence{"home": {Side: model.Outside, TS: now - 1000}, "work": {}} {
+		_, _, err := db.PutGeofence(t.Context(), ann.ID, model.Geofence{ID: id, Radius: 100}, side, now)
 		require.NoError(t, err)
 	}
 	all, err := db.SidesOf(t.Context(), []presence.PublicID{ann.Public})

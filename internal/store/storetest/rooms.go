@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -19,7 +20,7 @@ func secret(s string) *store.Secret {
 }
 
 // room makes one for an hour, with its owner in it.
-func (s *fixture) room(t tb, owner presence.UserID, id presence.RoomID, open bool) presence.Room {
+func (s *fixture) room(t tb, owner presence.UserID, id presence.RoomID, open bool) model.Room {
 	t.Helper()
 	r, stay, err := s.CreateRoom(t.(*testing.T).Context(), store.NewRoom{ID: id, Name: "Ride", Owner: owner, Open: open, Capacity: 3, Until: now + 3_600_000, Here: true}, now)
 	require.NoError(t, err)
@@ -46,7 +47,7 @@ func testRooms(t *testing.T, s *fixture) {
 	changed, err := s.ChangeRoom(ctx, "r", ann.ID, store.RoomChange{Name: &name, Until: &until}, now)
 	require.NoError(t, err)
 	require.Greater(t, changed.Rev, r.Rev)
-	pinned, err := s.SetSpot(ctx, "r", bob.ID, presence.Spot{Key: "k", Name: "Here"}, false, now)
+	pinned, err := s.SetSpot(ctx, "r", bob.ID, model.Spot{Key: "k", Name: "Here"}, false, now)
 	require.NoError(t, err)
 	require.Greater(t, pinned.Rev, changed.Rev)
 	look, err := s.LookAtRoom(ctx, "r", bob.ID, now)
@@ -200,7 +201,7 @@ func testCurbs(t *testing.T, s *fixture) {
 		require.NoError(t, err)
 	}
 	s.do(t, store.Befriend, ann.ID, bob.ID)
-	curbs := func(of presence.UserID) []presence.Curb {
+	curbs := func(of presence.UserID) []model.Curb {
 		all, err := s.Curbs(ctx, r.Key, of)
 		require.NoError(t, err)
 		return all
@@ -208,25 +209,25 @@ func testCurbs(t *testing.T, s *fixture) {
 	require.Empty(t, curbs(ann.ID), "friends who show each other all, and strangers")
 	f, err := s.SetShare(ctx, ann.ID, bob.ID, presence.Area, 0, nil)
 	require.NoError(t, err)
-	less := presence.Curb{From: ann.ID, To: bob.ID, Share: f.Mine}
-	require.Equal(t, []presence.Curb{less}, curbs(ann.ID))
-	require.Equal(t, []presence.Curb{less}, curbs(bob.ID))
+	less := model.Curb{From: ann.ID, To: bob.ID, Share: f.Mine}
+	require.Equal(t, []model.Curb{less}, curbs(ann.ID))
+	require.Equal(t, []model.Curb{less}, curbs(bob.ID))
 	s.do(t, store.Remove, bob.ID, ann.ID)
-	require.Equal(t, []presence.Curb{less}, curbs(ann.ID), "bob does not see more by ending it")
-	require.Equal(t, []presence.Curb{less}, curbs(bob.ID))
-	none := presence.Share{Mode: presence.None}
-	from, to := presence.Curb{From: eve.ID, To: ann.ID, Share: none}, presence.Curb{From: ann.ID, To: eve.ID, Share: none}
+	require.Equal(t, []model.Curb{less}, curbs(ann.ID), "bob does not see more by ending it")
+	require.Equal(t, []model.Curb{less}, curbs(bob.ID))
+	none := model.Share{Mode: presence.None}
+	from, to := model.Curb{From: eve.ID, To: ann.ID, Share: none}, model.Curb{From: ann.ID, To: eve.ID, Share: none}
 	s.do(t, store.Shun, eve.ID, ann.ID)
-	require.Equal(t, []presence.Curb{from}, curbs(eve.ID), "eve does not see who the stranger is")
+	require.Equal(t, []model.Curb{from}, curbs(eve.ID), "eve does not see who the stranger is")
 	require.Contains(t, curbs(ann.ID), from)
 	s.do(t, store.Block, eve.ID, ann.ID)
-	require.ElementsMatch(t, []presence.Curb{from, to}, curbs(eve.ID))
+	require.ElementsMatch(t, []model.Curb{from, to}, curbs(eve.ID))
 }
 
 func testRoomLimits(t *testing.T, s *fixture) {
 	ctx := t.Context()
 	ann, bob := s.user(t), s.user(t)
-	for i := range presence.MaxRooms {
+	for i := range model.MaxRooms {
 		s.room(t, ann.ID, presence.RoomID(fmt.Sprint("r", i)), true)
 		_, _, err := s.Join(ctx, presence.RoomID(fmt.Sprint("r", i)), bob.ID, nil, now)
 		require.NoError(t, err)
@@ -243,7 +244,7 @@ func testRoomLimits(t *testing.T, s *fixture) {
 
 	e, err := s.Erase(ctx, ann.ID)
 	require.NoError(t, err)
-	require.Len(t, e.Rooms, presence.MaxRooms)
+	require.Len(t, e.Rooms, model.MaxRooms)
 	for _, r := range e.Rooms {
 		require.Equal(t, bob.ID, r.Owner)
 	}

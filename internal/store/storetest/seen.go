@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -126,7 +127,7 @@ func testSeenModel(t *testing.T, s *fixture) {
 		default:
 			err = s.Seen(ctx, []store.Sighting{{User: ann.ID, At: at}})
 			for i := range want {
-				if presence.Tighter(all, modes[i]) != presence.None {
+				if model.Tighter(all, modes[i]) != presence.None {
 					want[i] = at
 				}
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -26,7 +27,7 @@ var strangerTests = []test{
 func testGreet(t *testing.T, s *fixture) {
 	a, b := s.user(t), s.user(t)
 	out := s.do(t, store.Greet, a.ID, b.ID)
-	require.Equal(t, store.Outcome{Requested: true, BackIs: presence.Asking}, out, "nothing has changed that a may know")
+	require.Equal(t, store.Outcome{Requested: true, BackIs: model.Asking}, out, "nothing has changed that a may know")
 	people, err := s.People(context.Background(), a.ID, "", 10)
 	require.NoError(t, err)
 	require.Empty(t, people.Asked)
@@ -40,8 +41,8 @@ func testGreet(t *testing.T, s *fixture) {
 	require.True(t, out.Became)
 	for _, pair := range [][2]presence.UserID{{a.ID, b.ID}, {b.ID, a.ID}} {
 		f := s.friend(t, pair[0], pair[1])
-		require.Equal(t, presence.Share{Mode: presence.Area}, f.Mine)
-		require.Equal(t, presence.Share{Mode: presence.Area}, f.Theirs)
+		require.Equal(t, model.Share{Mode: presence.Area}, f.Mine)
+		require.Equal(t, model.Share{Mode: presence.Area}, f.Theirs)
 	}
 	apart, err := s.Apart(context.Background(), a.ID, now)
 	require.NoError(t, err)
@@ -50,10 +51,10 @@ func testGreet(t *testing.T, s *fixture) {
 	c := s.user(t)
 	s.do(t, store.Greet, a.ID, c.ID)
 	out = s.do(t, store.Request, a.ID, c.ID)
-	require.Equal(t, presence.Asked, out.Is, "who asks c by name sees that, whoever they had greeted")
+	require.Equal(t, model.Asked, out.Is, "who asks c by name sees that, whoever they had greeted")
 	require.False(t, out.Requested)
 	s.do(t, store.Accept, c.ID, a.ID)
-	require.Equal(t, presence.Share{Mode: presence.Area}, s.friend(t, c.ID, a.ID).Mine, "c was asked by a stranger")
+	require.Equal(t, model.Share{Mode: presence.Area}, s.friend(t, c.ID, a.ID).Mine, "c was asked by a stranger")
 }
 
 func testShun(t *testing.T, s *fixture) {
@@ -72,9 +73,9 @@ func testShun(t *testing.T, s *fixture) {
 		return len(all)
 	}
 	require.Equal(t, []int{1, 0, 1}, []int{apart(a.ID, now), apart(b.ID, now), apart(b.ID, now+1)}, "b sees it at the next tick only")
-	require.Equal(t, presence.Blocked, s.do(t, store.Block, a.ID, b.ID).Is, "who blocks b by name sees that")
+	require.Equal(t, model.Blocked, s.do(t, store.Block, a.ID, b.ID).Is, "who blocks b by name sees that")
 	out := s.do(t, store.Shun, b.ID, a.ID)
-	require.Equal(t, store.Outcome{BackWas: presence.Blocked}, out, "b may block a too; to a it looks as if b were erased")
+	require.Equal(t, store.Outcome{BackWas: model.Blocked}, out, "b may block a too; to a it looks as if b were erased")
 	require.Equal(t, 1, apart(b.ID, now))
 	_, err = s.Do(context.Background(), store.Unblock, a.ID, b.ID, now)
 	require.ErrorIs(t, err, store.ErrNotFound, "to a there is no b")
@@ -83,7 +84,7 @@ func testShun(t *testing.T, s *fixture) {
 }
 
 func testHiddenFromFormerFriend(t *testing.T, s *fixture) {
-	for share, hidden := range map[presence.Share]bool{
+	for share, hidden := range map[model.Share]bool{
 		{Mode: presence.None}:                 true,
 		{Mode: presence.None, Until: now + 1}: true,
 		{Mode: presence.None, Until: now}:     false,
@@ -142,10 +143,10 @@ func testMeeting(t *testing.T, s *fixture) {
 	require.Zero(t, m)
 	m, err = s.OptIn(context.Background(), u.ID, store.OptIn{Until: now, Name: &kim})
 	require.NoError(t, err)
-	require.Equal(t, presence.Meeting{Until: now, Name: kim}, m)
+	require.Equal(t, model.Meeting{Until: now, Name: kim}, m)
 	m, err = s.OptIn(context.Background(), u.ID, store.OptIn{})
 	require.NoError(t, err)
-	require.Equal(t, presence.Meeting{Name: kim}, m, "the name stays")
+	require.Equal(t, model.Meeting{Name: kim}, m, "the name stays")
 	again, err := s.Meeting(context.Background(), u.ID)
 	require.NoError(t, err)
 	require.Equal(t, m, again)

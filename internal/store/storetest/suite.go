@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/revtest"
 	"github.com/kith-nearby/kith/presence"
@@ -134,7 +135,7 @@ func (s *fixture) do(t tb, op store.Op, a, b presence.UserID) store.Outcome {
 }
 
 // friend returns a friendship that must exist.
-func (s *fixture) friend(t tb, id, friend presence.UserID) presence.Friendship {
+func (s *fixture) friend(t tb, id, friend presence.UserID) model.Friendship {
 	t.Helper()
 	f, err := s.Friend(context.Background(), id, friend)
 	require.NoError(t, err)
@@ -157,7 +158,7 @@ func names(all []store.Asker) (public []presence.PublicID) {
 }
 
 // friends returns the user and the friendships.
-func (s *fixture) friends(t tb, id presence.UserID) (store.User, []presence.Friendship) {
+func (s *fixture) friends(t tb, id presence.UserID) (store.User, []model.Friendship) {
 	t.Helper()
 	r, err := s.Friends(context.Background(), id)
 	require.NoError(t, err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -100,11 +101,11 @@ func testSetAll(t *testing.T, s *fixture) {
 		return got
 	}
 	ghost := set(presence.None, now+1000)
-	require.Equal(t, presence.Share{Mode: presence.None, Until: now + 1000, Then: presence.Exact}, ghost.All)
+	require.Equal(t, model.Share{Mode: presence.None, Until: now + 1000, Then: presence.Exact}, ghost.All)
 	require.Greater(t, ghost.AllRev, u.AllRev)
 	require.Equal(t, ghost, set(presence.None, now+1000), "nothing changed")
 	area := set(presence.Area, 0)
-	require.Equal(t, presence.Share{Mode: presence.Area}, area.All)
+	require.Equal(t, model.Share{Mode: presence.Area}, area.All)
 	require.Greater(t, area.AllRev, ghost.AllRev)
 	until := set(presence.None, now+2000)
 	require.Equal(t, presence.Area, until.All.Then)

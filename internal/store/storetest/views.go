@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,8 +16,8 @@ func testStoredViews(t *testing.T, s *fixture, db store.Database) {
 	ctx, a, b, c := t.Context(), s.user(t).ID, s.user(t).ID, s.user(t).ID
 	type ids = []presence.UserID
 	require.NoError(t, db.Subscribe(ctx, []store.Webhook{both}, now))
-	publish := func(home store.Home, user, friend presence.UserID, near bool, session presence.Session) (int, error) {
-		return views.PublishFrom(ctx, home, []*presence.Transition{{User: user, Friend: friend, Near: near, At: now, Session: session}}, 100)
+	publish := func(home store.Home, user, friend presence.UserID, near bool, session model.Session) (int, error) {
+		return views.PublishFrom(ctx, home, []*model.Transition{{User: user, Friend: friend, Near: near, At: now, Session: session}}, 100)
 	}
 	const first, second, third = store.Home(-1 << 63), store.Home(7), store.Home(1<<63 - 1)
 	returns(t, 1)(publish(first, a, b, true, 1))
@@ -60,12 +61,12 @@ func testGroupedTransitions(t *testing.T, s *fixture, db store.Database) {
 		require.NoError(t, db.Subscribe(ctx, hooks, now))
 		people, random := s.people(t, 3), rand.New(rand.NewPCG(1, 2))
 		index := map[presence.UserID]int{people[1].ID: 1, people[2].ID: 2}
-		var pending []*presence.Transition
+		var pending []*model.Transition
 		for i := range 60 {
 			user := random.IntN(3)
-			pending = append(pending, &presence.Transition{
+			pending = append(pending, &model.Transition{
 				User: people[user].ID, Friend: people[(user+1)%3].ID, Near: random.IntN(2) == 0, Distance: random.Float32() * 8000,
-				At: now + presence.Millis(i+random.IntN(10)), Session: presence.Session(random.IntN(2) * (i/15 + random.IntN(3))),
+				At: now + presence.Millis(i+random.IntN(10)), Session: model.Session(random.IntN(2) * (i/15 + random.IntN(3))),
 			})
 			if len(pending) == group {
 				succeeds(t)(db.Publish(ctx, pending, 1000))

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -18,7 +19,7 @@ func signedWith(name string, secrets ...string) store.Webhook {
 func (s *fixture) queueOfEachType(t *testing.T, db store.Database) {
 	p := s.people(t, 2)
 	s.publish(t, p, 100, "0+1", "0-1")
-	succeeds(t)(db.SetSOS(t.Context(), &presence.Observation{User: p[0].ID, On: true}, store.AlertRules{Now: now, MaxWaiting: 100}))
+	succeeds(t)(db.SetSOS(t.Context(), &model.Observation{User: p[0].ID, On: true}, store.AlertRules{Now: now, MaxWaiting: 100}))
 	s.do(t, store.Request, p[0].ID, p[1].ID)
 	s.do(t, store.Accept, p[1].ID, p[0].ID)
 	s.do(t, store.Remove, p[0].ID, p[1].ID)

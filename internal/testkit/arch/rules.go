@@ -392,7 +392,7 @@ var pure = []string{"geo", "presence", "internal/registry", "actors", "actors/us
 var shareCombiners = map[string]string{
 	"internal/domain/visibility":                     "it defines the rule",
 	"actors/user":                                    "its packed form has a property test against the rule",
-	"presence/lastknown.go":                          "Audience is a part of that packed form",
+	"internal/model/lastknown.go":                    "Audience is a part of that packed form",
 	"internal/store/internal/sqlstore/lateshare.go":  "it merges a late choice into a share",
 	"internal/store/internal/sqlstore/operations.go": "it narrows a share before storing it",
 	"internal/store/sqlite/restore_apply.go":         "it merges the shares of two databases",

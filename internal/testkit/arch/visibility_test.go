@@ -3,7 +3,7 @@ package arch
 import "testing"
 
 func TestR14_shares_are_combined_in_one_place(t *testing.T) {
-	tighter, breach := function("", "_ = presence.Tighter(a, b)"), []string{"ask a visibility.Pair"}
+	tighter, breach := function("", "_ = model.Tighter(a, b)"), []string{"ask a visibility.Pair"}
 	runCases(t, CheckVisibility, []breachCase{
 		{"Tighter", "account/x.go", tighter, breach},
 		{"max of shares", "account/x.go", function("", "_ = max(mode, share.At(now))"), breach},

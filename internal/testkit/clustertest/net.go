@@ -10,18 +10,18 @@ import (
 	"sync"
 
 	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/mesh"
 )
 
 // Net is the links between some nodes, which all use the same numbers for each other.
 type Net struct {
 	mu   sync.Mutex // not held while a node is told something: it may send
-	ends map[presence.Node]cluster.Receiver
+	ends map[mesh.Node]cluster.Receiver
 	ways map[Way]*way
 }
 
 // Way is from one node to another.
-type Way struct{ From, To presence.Node }
+type Way struct{ From, To mesh.Node }
 
 func (w Way) back() Way { return Way{w.To, w.From} }
 
@@ -37,11 +37,11 @@ type batch struct {
 
 // New returns a net without nodes.
 func New() *Net {
-	return &Net{ends: map[presence.Node]cluster.Receiver{}, ways: map[Way]*way{}}
+	return &Net{ends: map[mesh.Node]cluster.Receiver{}, ways: map[Way]*way{}}
 }
 
 // Open adds a node. Its streams to all others begin at once.
-func (n *Net) Open(node presence.Node, r cluster.Receiver) Link {
+func (n *Net) Open(node mesh.Node, r cluster.Receiver) Link {
 	var others []Way
 	n.mu.Lock()
 	for o := range n.ends {
@@ -61,7 +61,7 @@ func (n *Net) Open(node presence.Node, r cluster.Receiver) Link {
 func compare(a, b Way) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To)) }
 
 // Kill takes a node away, with all that is under way to it and from it.
-func (n *Net) Kill(node presence.Node) {
+func (n *Net) Kill(node mesh.Node) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.ends, node)
@@ -125,11 +125,11 @@ func (n *Net) Break(w Way) {
 // Link is what a node of a Net has in place of cluster.Streams.
 type Link struct {
 	net  *Net
-	node presence.Node
+	node mesh.Node
 }
 
 // Send queues a batch until Deliver or Break.
-func (l Link) Send(to presence.Node, b []byte) error {
+func (l Link) Send(to mesh.Node, b []byte) error {
 	l.net.mu.Lock()
 	defer l.net.mu.Unlock()
 	q := l.net.ways[Way{l.node, to}]
@@ -141,7 +141,7 @@ func (l Link) Send(to presence.Node, b []byte) error {
 }
 
 // Lost skips a batch's number, so that the other node notices the loss.
-func (l Link) Lost(to presence.Node) {
+func (l Link) Lost(to mesh.Node) {
 	l.net.mu.Lock()
 	q, self := l.net.ways[Way{l.node, to}], l.net.ends[l.node]
 	if q != nil {

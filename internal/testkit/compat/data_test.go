@@ -14,10 +14,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/presence"
 )
 
 var formats = []string{
@@ -27,9 +27,9 @@ var formats = []string{
 
 // recording is the content of NAME.json.
 type recording struct {
-	Now     int64                     `json:"now"`
-	Browser presence.PushSubscription `json:"browser"` // as it subscribed
-	Calls   []call                    `json:"calls,omitempty"`
+	Now     int64                  `json:"now"`
+	Browser model.PushSubscription `json:"browser"` // as it subscribed
+	Calls   []call                 `json:"calls,omitempty"`
 }
 
 // load reads the recording of a format. With -record it first creates one that is missing.

@@ -24,6 +24,7 @@ import (
 	"github.com/coder/websocket/wsjson"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/port"
 	"github.com/kith-nearby/kith/internal/testkit/pushtest"
 	"github.com/kith-nearby/kith/internal/testkit/s3test"
@@ -97,7 +98,7 @@ func newSite(t *testing.T, format string, archive bool) *site {
 }
 
 // restore returns a site with the data of a format. Its browser and topic replace those that subscribed.
-func restore(t *testing.T, format string, subscribed presence.PushSubscription) *site {
+func restore(t *testing.T, format string, subscribed model.PushSubscription) *site {
 	objects := os.DirFS(filepath.Join("testdata", format))
 	keys, err := fs.Glob(objects, "*/*/*.parquet")
 	require.NoError(t, err)

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -28,7 +29,7 @@ import (
 type lingeringCity struct {
 	*Cluster
 	t       *testing.T
-	rules   *presence.Strangers
+	rules   *model.Strangers
 	tick    time.Duration
 	squares []geo.Point // the first is the middle one
 	viewers []cityViewer
@@ -45,7 +46,7 @@ type cityViewer struct {
 // newLingeringCity makes a city with a side of so many kilometres. The work of a tick does not depend on its length.
 func newLingeringCity(t *testing.T, opt Options, people, side int, tick time.Duration) *lingeringCity {
 	opt.Settings = fmt.Sprintf("strangers: {tick: %v}\n", tick)
-	rules, err := presence.NewStrangers(2000, tick, 24*time.Hour, 3, 100, make([]byte, presence.StrangerKeySize))
+	rules, err := model.NewStrangers(2000, tick, 24*time.Hour, 3, 100, make([]byte, model.StrangerKeySize))
 	require.NoError(t, err)
 	c := &lingeringCity{Cluster: start(t, opt), t: t, rules: rules, tick: tick}
 	middle := rules.Snap(geo.Point{Lat: 5252e5, Lng: 134e6})
@@ -129,7 +130,7 @@ func (c *lingeringCity) lists() (listed []string) {
 			if s.Name != "viewer" {
 				one = strings.TrimRight(s.Name, ".")
 				require.NotContains(c.t, c.gone, one, "%s lists somebody who has opted out", v.node.Name)
-				require.Len(c.t, s.Card, presence.MaxStrangerCard)
+				require.Len(c.t, s.Card, model.MaxStrangerCard)
 			}
 		}
 		if i%10 == 0 {

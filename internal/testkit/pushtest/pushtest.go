@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 const (
@@ -58,7 +58,7 @@ func StartOn(t testing.TB, publicKey string, serve func(http.Handler) (url strin
 
 // Browser is one subscription at a Service.
 type Browser struct {
-	Subscription presence.PushSubscription
+	Subscription model.PushSubscription
 
 	service  *Service
 	key      *ecdh.PrivateKey
@@ -92,7 +92,7 @@ func (s *Service) NewBrowser() *Browser {
 	b := &Browser{service: s, key: key, auth: make([]byte, 16), messages: make(chan Message, maxMessages)}
 	_, _ = rand.Read(b.auth)
 	path := "/" + rand.Text()
-	b.Subscription = presence.PushSubscription{
+	b.Subscription = model.PushSubscription{
 		Endpoint: s.url + path, P256DH: base64url.EncodeToString(key.PublicKey().Bytes()), Auth: base64url.EncodeToString(b.auth),
 	}
 	s.mux.HandleFunc(path, b.serve)

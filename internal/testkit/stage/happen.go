@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/registry/registrytest"
 	"github.com/kith-nearby/kith/presence"
@@ -66,7 +67,7 @@ func (s *Stage) happen(f Fault) {
 }
 
 // drop deletes what the registry, or the heartbeats, have of an instance.
-func (s *Stage) drop(x presence.Instance, kind Kind) {
+func (s *Stage) drop(x model.Instance, kind Kind) {
 	for _, k := range s.Redis.Keys() {
 		if k.Instance == x && (kind == DropEntry) == (k.Kind == registrytest.RegistryKey) && (kind == DropBeat) == (k.Kind == registrytest.BeatEntry) {
 			s.Redis.Evict(k)
@@ -124,7 +125,7 @@ func (s *Stage) orphans(n int) {
 	s.Redis.OnWrite = nil
 	name := fmt.Sprintf("orphan%d", s.World.Now.Sub(start).Milliseconds())
 	d := s.Redis.Do(registry.Register{Name: name, Boot: "0123456789abcdef"}).(registry.Done)
-	life := registry.Life{Instance: presence.Instance{Name: name, Epoch: d.Epoch}, Boot: "0123456789abcdef"}
+	life := registry.Life{Instance: model.Instance{Name: name, Epoch: d.Epoch}, Boot: "0123456789abcdef"}
 	for i := range n {
 		room := presence.RoomID(fmt.Sprintf("%s-%d", name, i))
 		s.Redis.Do(registry.Pin{Life: life, Room: room})

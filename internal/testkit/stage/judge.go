@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/registry/registrytest"
 	"github.com/kith-nearby/kith/presence"
@@ -16,7 +17,7 @@ import (
 // those whom it judges.
 type judge struct {
 	s      *Stage
-	fates  map[presence.Instance]*fate
+	fates  map[model.Instance]*fate
 	order  []*fate // in which they were registered
 	epoch  map[string]uint64
 	term   uint64
@@ -71,7 +72,7 @@ type claimed struct {
 }
 
 func (j *judge) begin(s *Stage) {
-	j.s, j.fates, j.epoch, j.departed = s, map[presence.Instance]*fate{}, map[string]uint64{}, map[registrytest.Departure]bool{}
+	j.s, j.fates, j.epoch, j.departed = s, map[model.Instance]*fate{}, map[string]uint64{}, map[registrytest.Departure]bool{}
 	j.healthy, j.led = s.World.Now, s.World.Now
 }
 
@@ -215,7 +216,7 @@ func (j *judge) after(k *call, c registry.Command, reply registry.Reply) {
 			s.Tally.add(name(c) + " " + code.String())
 		}
 	case registry.RoomRow:
-		if r.Exists && !r.Hidden && (r.Owner != presence.Instance{}) {
+		if r.Exists && !r.Hidden && (r.Owner != model.Instance{}) {
 			j.shown(r.Owner, c.(registry.ReadRoom).Stale)
 		}
 		if r.Hidden {
@@ -225,7 +226,7 @@ func (j *judge) after(k *call, c registry.Command, reply registry.Reply) {
 }
 
 // shown: readers see nothing of the dead.
-func (j *judge) shown(x presence.Instance, stale presence.Millis) {
+func (j *judge) shown(x model.Instance, stale presence.Millis) {
 	if f := j.fates[x]; f != nil && f.entombed {
 		j.s.fail("25", "a row of %v is shown, which has a tombstone", x)
 	}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // end looks at everything once all has come to rest: Redis, gossip and every
@@ -30,7 +30,7 @@ func (j *judge) end() {
 		}
 	}
 	for r := range j.s.Redis.Rooms() {
-		if r.Owner == (presence.Instance{}) && r.Peers == 0 {
+		if r.Owner == (model.Instance{}) && r.Peers == 0 {
 			j.s.fail("23", "room %s is left without owner and peers", r.Room)
 		}
 	}
@@ -70,8 +70,8 @@ func (j *judge) snapshot(p *process) (*reaper.Snapshot, bool) {
 }
 
 // living are the lives that there are.
-func (j *judge) living() map[presence.Instance]*process {
-	live := map[presence.Instance]*process{}
+func (j *judge) living() map[model.Instance]*process {
+	live := map[model.Instance]*process{}
 	names := map[string]bool{}
 	for _, p := range j.s.procs {
 		if !p.alive() {
@@ -89,7 +89,7 @@ func (j *judge) living() map[presence.Instance]*process {
 	return live
 }
 
-func (j *judge) registry(x presence.Instance, p *process) {
+func (j *judge) registry(x model.Instance, p *process) {
 	for life, state := range j.s.Redis.Registered() {
 		if life == p.life() && state == registry.Live {
 			return
@@ -101,7 +101,7 @@ func (j *judge) registry(x presence.Instance, p *process) {
 // closed: rows, indexes and pointers agree.
 func (j *judge) closed() {
 	type entry struct {
-		owner presence.Instance
+		owner model.Instance
 		item  registry.Item
 	}
 	indexed := map[entry]bool{}
@@ -110,11 +110,11 @@ func (j *judge) closed() {
 	}
 	rows := map[entry]bool{}
 	for r := range j.s.Redis.Rooms() {
-		if r.Owner != (presence.Instance{}) {
+		if r.Owner != (model.Instance{}) {
 			rows[entry{r.Owner, registry.Item{Room: r.Room}}] = true
 		}
 	}
-	guests := map[[2]string]presence.PeerID{}
+	guests := map[[2]string]model.PeerID{}
 	for i, p := range j.s.Redis.Peers() {
 		rows[entry{p.Owner, i}] = true
 		at := [2]string{string(i.Room), string(p.Guest)}

@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/registry/registrytest"
 	"github.com/kith-nearby/kith/presence"
@@ -40,7 +41,7 @@ func (l *late) issued(k *call) {
 	}
 }
 
-func (l *late) speaks(k *call, room presence.RoomID, peer presence.PeerID, n uint64) {
+func (l *late) speaks(k *call, room presence.RoomID, peer model.PeerID, n uint64) {
 	v := version{registry.Item{Room: room, Peer: peer}, n}
 	if l.asked == nil {
 		l.asked = map[version]int{}
@@ -62,7 +63,7 @@ func (l *late) before(r *registrytest.Redis, c registry.Command) {
 	}
 }
 
-func versionOf(r *registrytest.Redis, room presence.RoomID, peer presence.PeerID) uint64 {
+func versionOf(r *registrytest.Redis, room presence.RoomID, peer model.PeerID) uint64 {
 	row, _ := r.Peer(registry.Item{Room: room, Peer: peer})
 	return row.Version
 }

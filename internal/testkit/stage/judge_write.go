@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/registry/registrytest"
 	"github.com/kith-nearby/kith/presence"
@@ -61,7 +62,7 @@ func departure(w registrytest.Write) registrytest.Departure {
 
 // creates: nothing is made, or refreshed, in the name of the dead.
 func (j *judge) creates(c registry.Command, w registrytest.Write) {
-	if w.After == (presence.Instance{}) || w.Change == registrytest.Entombed || w.Change == registrytest.LeaseTaken {
+	if w.After == (model.Instance{}) || w.Change == registrytest.Entombed || w.Change == registrytest.LeaseTaken {
 		return
 	}
 	if _, ok := c.(registry.Mend); ok {
@@ -76,7 +77,7 @@ func (j *judge) creates(c registry.Command, w registrytest.Write) {
 // dead; and by its guest, who is elsewhere now.
 func (j *judge) deletes(c registry.Command, w registrytest.Write) {
 	victim := w.Before
-	if victim == (presence.Instance{}) {
+	if victim == (model.Instance{}) {
 		return
 	}
 	f := j.fates[victim]
@@ -106,7 +107,7 @@ func (j *judge) deletes(c registry.Command, w registrytest.Write) {
 	}
 }
 
-func (j *judge) registered(c registry.Command, x presence.Instance) {
+func (j *judge) registered(c registry.Command, x model.Instance) {
 	f := j.fates[x]
 	if f == nil {
 		f = &fate{life: registry.Life{Instance: x}, p: j.call.p, born: j.s.World.Now}
@@ -139,7 +140,7 @@ func (j *judge) registered(c registry.Command, x presence.Instance) {
 	j.alive(x)
 }
 
-func (j *judge) alive(x presence.Instance) {
+func (j *judge) alive(x model.Instance) {
 	if f := j.fates[x]; f != nil {
 		f.beat = j.s.World.Now
 		if f.p != nil {
@@ -155,7 +156,7 @@ func (j *judge) owned(c registry.Command, w registrytest.Write) {
 	if !ok {
 		return
 	}
-	if w.Before != (presence.Instance{}) {
+	if w.Before != (model.Instance{}) {
 		why := j.mayLose(w.Before, pin.Takeover)
 		j.s.Tally.add("takeover " + why)
 		if why == "" {
@@ -180,7 +181,7 @@ func (j *judge) owned(c registry.Command, w registrytest.Write) {
 const tick = time.Millisecond
 
 // mayLose is why an owner may be replaced, by what Redis has and by what is true.
-func (j *judge) mayLose(x presence.Instance, takeover presence.Millis) string {
+func (j *judge) mayLose(x model.Instance, takeover presence.Millis) string {
 	f := j.fates[x]
 	switch {
 	case f == nil:
@@ -203,7 +204,7 @@ func (j *judge) mayLose(x presence.Instance, takeover presence.Millis) string {
 	return ""
 }
 
-func (j *judge) laterIs(x presence.Instance) bool {
+func (j *judge) laterIs(x model.Instance) bool {
 	for life := range j.s.Redis.Registered() {
 		if life.Name == x.Name && life.Epoch > x.Epoch {
 			return true
@@ -213,7 +214,7 @@ func (j *judge) laterIs(x presence.Instance) bool {
 }
 
 // entombed is a verdict. Nobody who lives gets one, but for reasons.
-func (j *judge) entombed(c registry.Command, x presence.Instance) {
+func (j *judge) entombed(c registry.Command, x model.Instance) {
 	f := j.fates[x]
 	if f == nil {
 		j.s.fail("1", "a tombstone for %v, which never was", x)

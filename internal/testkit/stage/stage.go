@@ -13,6 +13,8 @@ import (
 	"github.com/kith-nearby/kith/actors/instance"
 	"github.com/kith-nearby/kith/actors/ledger"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/registry/registrytest"
 	"github.com/kith-nearby/kith/presence"
@@ -71,7 +73,7 @@ func New(p *Plan) *Stage {
 		}
 		return actors.Address{Kind: to.Kind, ID: from.ID}
 	}
-	s.town.peers = map[presence.RoomKey][]actors.RollPeer{}
+	s.town.peers = map[model.RoomKey][]actors.RollPeer{}
 	s.Redis = registrytest.NewRedis(s.cfg)
 	if p.has(Failover) {
 		s.Redis.Remember(64)
@@ -216,7 +218,7 @@ func (s *Stage) make(to actors.Address, _ time.Time) actors.Core {
 		cfg.Config = s.cfg
 		return reaper.New(&cfg, rand.New(rand.NewPCG(p.rng.Uint64(), 1)))
 	case actors.LedgerKind:
-		return ledger.NewShared(&s.cfg, func(presence.Instance) (presence.Node, bool) { return 1, true })
+		return ledger.NewShared(&s.cfg, func(model.Instance) (mesh.Node, bool) { return 1, true })
 	}
 	p.workload = &workload{s: s, p: p}
 	return p.workload

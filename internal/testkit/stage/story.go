@@ -3,8 +3,8 @@ package stage
 import (
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Story is what became of one life. Times count from the start; 0 = never.
@@ -37,7 +37,7 @@ func (s *Stage) Leaderless() time.Duration { return s.judge.leaderless }
 
 // tenth looks which lives are gone.
 func (s *Stage) tenth() {
-	named := map[presence.Instance]bool{}
+	named := map[model.Instance]bool{}
 	for x := range s.Redis.Named() {
 		named[x] = true
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/ledger"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,16 +21,16 @@ const (
 // town is what the database holds for all nodes: who is in each room.
 type town struct {
 	visit     uint64
-	peers     map[presence.RoomKey][]actors.RollPeer
+	peers     map[model.RoomKey][]actors.RollPeer
 	furnished int
 }
 
-func roomID(key presence.RoomKey) presence.RoomID { return presence.RoomID(fmt.Sprintf("r%d", key)) }
+func roomID(key model.RoomKey) presence.RoomID { return presence.RoomID(fmt.Sprintf("r%d", key)) }
 
 // move has a guest leave a room and, with enter, begin a new visit. It returns all peers.
-func (t *town) move(key presence.RoomKey, guest int, enter bool) []actors.RollPeer {
+func (t *town) move(key model.RoomKey, guest int, enter bool) []actors.RollPeer {
 	t.visit++
-	peer := actors.RollPeer{Peer: presence.PeerID(fmt.Sprint("p", t.visit)), Guest: presence.GuestID(fmt.Sprint("g", guest)), Version: t.visit}
+	peer := actors.RollPeer{Peer: model.PeerID(fmt.Sprint("p", t.visit)), Guest: model.GuestID(fmt.Sprint("g", guest)), Version: t.visit}
 	peers := slices.DeleteFunc(slices.Clone(t.peers[key]), func(p actors.RollPeer) bool { return p.Guest == peer.Guest })
 	if enter {
 		peers = append(peers, peer)
@@ -54,7 +55,7 @@ type workload struct {
 
 // openRoom is a room whose actor would run on this node.
 type openRoom struct {
-	key    presence.RoomKey
+	key    model.RoomKey
 	id     presence.RoomID
 	until  time.Time // of its Grant
 	rolled time.Time
@@ -66,7 +67,7 @@ func (w *workload) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	case *furnish:
 		for range m.rooms {
 			w.s.town.furnished++
-			key := presence.RoomKey(townRooms + w.s.town.furnished)
+			key := model.RoomKey(townRooms + w.s.town.furnished)
 			w.s.town.move(key, 0, true)
 			w.open(now, key, out)
 		}
@@ -92,7 +93,7 @@ func (w *workload) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 // act does one random thing that a user or an operator would do.
 func (w *workload) act(now time.Time, out *actors.Outbox) {
 	rng := w.s.rng
-	key := presence.RoomKey(1 + rng.IntN(townRooms))
+	key := model.RoomKey(1 + rng.IntN(townRooms))
 	id, stale := roomID(key), presence.Millis(w.s.cfg.Stale.Milliseconds())
 	switch r, choice := w.room(id), rng.IntN(10); {
 	case choice == 0:
@@ -124,7 +125,7 @@ func (w *workload) onGrant(m *actors.Grant, out *actors.Outbox) {
 	}
 }
 
-func (w *workload) open(now time.Time, key presence.RoomKey, out *actors.Outbox) {
+func (w *workload) open(now time.Time, key model.RoomKey, out *actors.Outbox) {
 	if id := roomID(key); w.room(id) == nil {
 		r := &openRoom{key: key, id: id}
 		w.rooms = append(w.rooms, r)
@@ -132,7 +133,7 @@ func (w *workload) open(now time.Time, key presence.RoomKey, out *actors.Outbox)
 	}
 }
 
-func (w *workload) close(key presence.RoomKey, out *actors.Outbox) {
+func (w *workload) close(key model.RoomKey, out *actors.Outbox) {
 	w.rooms = slices.DeleteFunc(w.rooms, func(r *openRoom) bool { return r.key == key })
 	out.Send(actors.Ledger, &actors.Roll{Room: roomID(key), Key: key})
 }

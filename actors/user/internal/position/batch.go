@@ -4,13 +4,14 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Candidates returns the last fix of a backlog. If the device's clock was set back within
 // it, the fix of the latest time comes before that: which of the two is newer depends on
 // what the device reported earlier. The last good fix and the last precise one are kept too.
-func Candidates(backlog []presence.Fix) (few []presence.Fix) {
+func Candidates(backlog []model.Fix) (few []model.Fix) {
 	var picked []int
 	for i, fix := range slices.Backward(backlog) {
 		switch {
@@ -34,9 +35,9 @@ func Candidates(backlog []presence.Fix) (few []presence.Fix) {
 }
 
 // LastPrecise returns the index of the latest fix that is not coarse and whose time is known, or -1.
-func LastPrecise(backlog []presence.Fix) int { return lastWithin(backlog, presence.CoarseAccuracy) }
+func LastPrecise(backlog []model.Fix) int { return lastWithin(backlog, presence.CoarseAccuracy) }
 
-func lastWithin(backlog []presence.Fix, accuracy float32) int {
+func lastWithin(backlog []model.Fix, accuracy float32) int {
 	best := -1
 	for i := range backlog {
 		if f := &backlog[i]; !(f.Accuracy > accuracy) && !f.Nowhere() && !f.FarAhead() && (best < 0 || f.TS >= backlog[best].TS) {
@@ -60,7 +61,7 @@ func (r *Receipt) Reports() []Report { return r.reports[len(r.reports)-r.n:] }
 
 // Receive notes that a device has sent b, and selects the fixes that count. A still is a batch without
 // fixes. overHTTP is set if b did not come through a socket.
-func (s *Set) Receive(c *Context, b *presence.Batch, overHTTP bool, r *Receipt) {
+func (s *Set) Receive(c *Context, b *model.Batch, overHTTP bool, r *Receipt) {
 	i := s.add(c, b.Device)
 	d := &s.All()[i]
 	report := &r.reports[1]
@@ -106,7 +107,7 @@ const unmeasured = -1
 func (d *Device) learnInterval(now, every presence.Millis, overHTTP bool) {
 	pause := int32(0)
 	if d.reported != 0 && d.pause != unmeasured {
-		pause = int32(min(max(now-d.reported, 0), presence.LongestLasts))
+		pause = int32(min(max(now-d.reported, 0), model.LongestLasts))
 	}
 	usual := min(pause, max(d.pause, 0))
 	if overHTTP && d.every == 0 {
@@ -118,7 +119,7 @@ func (d *Device) learnInterval(now, every presence.Millis, overHTTP bool) {
 
 // betterThan returns a fix that counts although it is older than newest, or nil: a good
 // one that may defer it, or a precise one if newest cannot decide who is near.
-func (c *Context) betterThan(newest *presence.Fix, backlog []presence.Fix) *presence.Fix {
+func (c *Context) betterThan(newest *model.Fix, backlog []model.Fix) *model.Fix {
 	if !rough(newest) {
 		return nil
 	}
@@ -135,10 +136,10 @@ func (c *Context) betterThan(newest *presence.Fix, backlog []presence.Fix) *pres
 // ahead is taken at the server's time. A fix is then still not newer if neither its seq nor its
 // own time is, until a fix shows that the clock was corrected. The server's clock may have been set
 // back, which must not make all fixes old. A device without a sighting may repeat its last fix.
-func (d *Device) newest(now presence.Millis, b *presence.Batch, sighted bool, r *Receipt) (best *presence.Fix) {
+func (d *Device) newest(now presence.Millis, b *model.Batch, sighted bool, r *Receipt) (best *model.Fix) {
 	last, seq, sent := min(d.last, now), d.seq, d.sent
 	right := len(b.Fixes) > 0 && !b.Fixes[len(b.Fixes)-1].FarAhead()
-	if !sighted || right && sent > last+presence.Ahead {
+	if !sighted || right && sent > last+model.Ahead {
 		seq, sent = 0, 0 // many apps take their seq from the clock too
 	}
 	for i := range b.Fixes {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -16,10 +17,10 @@ func (s *Set) Checkpoint(c *Context) (all []actors.DeviceCheckpoint) {
 		d := t.at(i)
 		m := actors.Motion{
 			Leads: d.Is(leading), Moved: d.Is(hasMoved), Halted: d.Is(resting), Mock: d.Is(mocked), Pause: d.pause,
-			Anchor:  presence.Fix{At: d.anchor.at, TS: d.anchor.ts, Accuracy: float32(d.accuracy)},
+			Anchor:  model.Fix{At: d.anchor.at, TS: d.anchor.ts, Accuracy: float32(d.accuracy)},
 			Carried: d.Is(carried), Guides: d.Is(guiding), Doubts: d.doubts(),
 			Sighting: d.times(), Requested: d.requested, SOS: d.sos, Recalled: d.recalled,
-			Precise: presence.Fix{At: d.precise.at, TS: d.precise.until, Accuracy: d.precise.accuracy},
+			Precise: model.Fix{At: d.precise.at, TS: d.precise.until, Accuracy: d.precise.accuracy},
 		}
 		if d.known() {
 			m.Newest = new(d.fix)
@@ -59,10 +60,10 @@ func (s *Set) Resume(c *Context, from *actors.Checkpoint) Change {
 
 func (t *turn) resumeDevices(all []actors.DeviceCheckpoint) {
 	t.rewind()
-	record := make([]presence.LeadDevice, len(all))
+	record := make([]model.LeadDevice, len(all))
 	for i := range all {
 		was, m := &all[i], &all[i].Motion
-		record[i] = presence.LeadDevice{
+		record[i] = model.LeadDevice{
 			AnchorTS: m.Anchor.TS, Anchor: &m.Anchor, Moved: m.Moved, LastTS: was.Last, Heard: was.Heard, Every: presence.Millis(was.Every),
 			Carried: m.Carried, Guides: m.Guides, Sighting: m.Sighting,
 		}

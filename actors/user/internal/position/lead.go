@@ -2,6 +2,7 @@ package position
 
 import (
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -143,7 +144,7 @@ func (s *Set) BesideGuide(at geo.Point) bool {
 }
 
 // Request notes that the user is at a device. During an SOS, only another SOS counts.
-func (s *Set) Request(c *Context, id presence.DeviceID, sos bool) Change {
+func (s *Set) Request(c *Context, id model.DeviceID, sos bool) Change {
 	if c.SOS && !sos {
 		return Change{}
 	}
@@ -175,7 +176,7 @@ func (t *turn) fulfilsRequest(d device) bool {
 }
 
 // RestoreSOS is Request for an SOS that a device sent at an earlier time, perhaps to another session.
-func (s *Set) RestoreSOS(c *Context, id presence.DeviceID, requested presence.Millis) Change {
+func (s *Set) RestoreSOS(c *Context, id model.DeviceID, requested presence.Millis) Change {
 	if c.Now-requested >= c.StaleAfter {
 		return Change{}
 	}

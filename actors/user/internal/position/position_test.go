@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -18,7 +19,7 @@ const minute = presence.Millis(60_000)
 
 var (
 	home = geo.Point{Lat: 525e6, Lng: 134e6}
-	ids  = []presence.DeviceID{"phone", "page", "tablet"}
+	ids  = []model.DeviceID{"phone", "page", "tablet"}
 )
 
 // caller applies the changes of a Set, as the user's actor does.
@@ -27,11 +28,11 @@ type caller struct {
 	set     position.Set
 	late    bool
 	saved   bool // a change has asked for the record to be saved
-	history map[presence.DeviceID][]presence.Fix
+	history map[model.DeviceID][]model.Fix
 }
 
 func newCaller() *caller {
-	c := &caller{history: map[presence.DeviceID][]presence.Fix{}}
+	c := &caller{history: map[model.DeviceID][]model.Fix{}}
 	c.Context = position.Context{Now: 1_800_000_000_000, StaleAfter: 10 * minute, JumpHold: 1000, MaxSpeed: 100}
 	c.set.RaiseHorizon(1)
 	return c
@@ -62,7 +63,7 @@ func (c *caller) pass(d presence.Millis) {
 	}
 }
 
-func (c *caller) receive(b *presence.Batch) {
+func (c *caller) receive(b *model.Batch) {
 	c.history[b.Device] = append(c.history[b.Device], b.Fixes...)
 	var receipt position.Receipt
 	c.set.Receive(&c.Context, b, b.Device != "page", &receipt)
@@ -74,8 +75,8 @@ func (c *caller) receive(b *presence.Batch) {
 }
 
 // at reports a fix so many metres north of home, and lets a minute pass.
-func (c *caller) at(id presence.DeviceID, north float64, speed float32) {
-	c.receive(&presence.Batch{Device: id, Fixes: []presence.Fix{{At: geo.Offset(home, north, 0), TS: c.Now, Accuracy: 10, Speed: speed}}})
+func (c *caller) at(id model.DeviceID, north float64, speed float32) {
+	c.receive(&model.Batch{Device: id, Fixes: []model.Fix{{At: geo.Offset(home, north, 0), TS: c.Now, Accuracy: 10, Speed: speed}}})
 	c.pass(minute)
 }
 
@@ -97,7 +98,7 @@ func (c *caller) handOver() {
 	cp := &actors.Checkpoint{Heard: c.Heard, Devices: c.set.Checkpoint(&c.Context)}
 	if p := c.Position; p != nil {
 		if p.Coarse() && c.Precise != (geo.Point{}) {
-			cp.Fixes = []presence.Fix{{At: c.Precise}}
+			cp.Fixes = []model.Fix{{At: c.Precise}}
 		}
 		cp.Fixes, cp.Lasts = append(cp.Fixes, position.FixOf(p)), p.Lasts
 	}
@@ -107,7 +108,7 @@ func (c *caller) handOver() {
 }
 
 // restart lets first report before the record is loaded.
-func (c *caller) restart(edit func(*presence.LeadDevice), first func()) {
+func (c *caller) restart(edit func(*model.LeadDevice), first func()) {
 	record := c.set.Record(&c.Context)
 	c.newSession()()
 	first()
@@ -129,12 +130,12 @@ func (c *caller) restart(edit func(*presence.LeadDevice), first func()) {
 // script makes random events, and knows what each device has said.
 type script struct {
 	*rand.Rand
-	newest  map[presence.DeviceID]presence.Fix
+	newest  map[model.DeviceID]model.Fix
 	vouched map[geo.Point]presence.Millis
 }
 
 func newScript(seed uint64) *script {
-	return &script{rand.New(rand.NewPCG(seed, 0)), map[presence.DeviceID]presence.Fix{}, map[geo.Point]presence.Millis{}}
+	return &script{rand.New(rand.NewPCG(seed, 0)), map[model.DeviceID]model.Fix{}, map[geo.Point]presence.Millis{}}
 }
 
 func pick[T any](s *script, from ...T) T { return from[s.IntN(len(from))] }
@@ -146,18 +147,18 @@ func (s *script) next(now presence.Millis) func(*caller) {
 	case 0:
 		return func(c *caller) { c.apply(c.set.Request(&c.Context, id, on)); c.SOS = on }
 	case 1:
-		conn := pick[presence.ConnID](s, 0, 1)
+		conn := pick[model.ConnID](s, 0, 1)
 		return func(c *caller) { c.set.Link(c.set.Add(&c.Context, "page"), conn); c.apply(c.set.Closed(&c.Context)) }
 	case 2, 3, 4:
 		s.vouched[was.At] = now
-		return func(c *caller) { c.receive(&presence.Batch{Device: id, Rests: now}) }
+		return func(c *caller) { c.receive(&model.Batch{Device: id, Rests: now}) }
 	}
-	fix := presence.Fix{
+	fix := model.Fix{
 		At: geo.Offset(geo.Offset(home, pick(s, 0.0, 0, 400, 900, 5000), 0), 30*s.Float64(), 360*s.Float64()), Seq: was.Seq + 1,
 		TS: max(s.vouched[was.At]+1, now-pick(s, 0, 0, 0, 3*minute, 19*minute)), Accuracy: pick[float32](s, 10, 10, 40, 600, 2000), Speed: pick[float32](s, 0, 0, 10),
 	}
 	s.newest[id], s.vouched[fix.At] = fix, fix.TS
-	return func(c *caller) { c.receive(&presence.Batch{Device: id, Fixes: []presence.Fix{fix}}) }
+	return func(c *caller) { c.receive(&model.Batch{Device: id, Fixes: []model.Fix{fix}}) }
 }
 
 func (s *script) pause() presence.Millis { return pick(s, 2000, 30_000, minute, 4*minute, 12*minute) }
@@ -169,7 +170,7 @@ func TestP1_P5_ThePositionIsANewestFixWithItsOwnTime(t *testing.T) {
 			c.pass(s.pause())
 			before, event := c.Position, s.next(c.Now)
 			if s.IntN(8) == 0 {
-				c.restart(func(*presence.LeadDevice) {}, func() { event(c) })
+				c.restart(func(*model.LeadDevice) {}, func() { event(c) })
 			} else {
 				event(c)
 			}
@@ -203,7 +204,7 @@ func TestAHandoverChangesNothing(t *testing.T) {
 
 func TestP4_ATabletAtHomeStaysBehind(t *testing.T) {
 	// The stored records of release 0.8 have no sighting.
-	oldRecord := func(d *presence.LeadDevice) { d.Sighting = presence.DeviceSighting{} }
+	oldRecord := func(d *model.LeadDevice) { d.Sighting = model.DeviceSighting{} }
 	for name, meanwhile := range map[string]func(*caller){
 		"nothing":            func(*caller) {},
 		"a stray fix":        func(c *caller) { c.at("tablet", 2500, 0) },
@@ -262,11 +263,11 @@ func TestP2_ALateFixNeedsAKnownAudience(t *testing.T) {
 		c.at("phone", 3000, 0)
 		c.pass(3 * position.LongestLate)
 		c.set.RaiseHorizon(c.Now - test.horizon)
-		c.receive(&presence.Batch{Device: "phone", Fixes: []presence.Fix{{At: home, TS: c.Now - test.age}}})
+		c.receive(&model.Batch{Device: "phone", Fixes: []model.Fix{{At: home, TS: c.Now - test.age}}})
 		require.Equal(t, test.shown, c.Position.At == home, name)
 		require.Equal(t, test.shown, c.late && c.Heard == c.Now-test.age, name)
 
-		c.receive(&presence.Batch{Device: "phone", Rests: c.Now})
+		c.receive(&model.Batch{Device: "phone", Rests: c.Now})
 		require.True(t, c.Position.At == home && !c.late, "%s: a still is about the newest fix", name)
 	}
 }
@@ -274,7 +275,7 @@ func TestP2_ALateFixNeedsAKnownAudience(t *testing.T) {
 func TestTheSetIsBounded(t *testing.T) {
 	c := newCaller()
 	for i := range 3 * position.MaxDevices {
-		c.at(presence.DeviceID(fmt.Sprint(i)), float64(i), 0)
+		c.at(model.DeviceID(fmt.Sprint(i)), float64(i), 0)
 	}
 	require.Len(t, c.set.All(), position.MaxDevices)
 	require.InDelta(t, 3*position.MaxDevices-1, geo.Distance(home, c.Position.At), 0.1)

@@ -1,6 +1,6 @@
 package position
 
-import "github.com/kith-nearby/kith/presence"
+import "github.com/kith-nearby/kith/internal/model"
 
 // A rule is one reason to change the leading device, or to keep it (P3, P4).
 type rule struct {
@@ -116,7 +116,7 @@ var rules = []rule{
 	}},
 	// The user may have replaced their phone.
 	{"leader-long-silent", newDevice, challengerLeads, func(c contest) bool {
-		return c.Now-c.leader.heard >= presence.LongestLasts
+		return c.Now-c.leader.heard >= model.LongestLasts
 	}},
 	// The user has just signed in on this device. A tracking app reports whether or not they are near it.
 	{"new-sign-in", newDevice, challengerLeads, func(c contest) bool {

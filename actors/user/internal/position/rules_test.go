@@ -17,6 +17,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -29,7 +30,7 @@ type story struct {
 }
 
 type outcome struct {
-	leader presence.DeviceID
+	leader model.DeviceID
 	north  int // metres from home
 }
 
@@ -137,12 +138,12 @@ func TestP2_P6_WhichDeviceKeepsThePositionLive(t *testing.T) {
 		"by cells, any in the same cell":        {0, 300, func(c *caller) { c.ByCells = true }, true},
 		"by cells, none across the border":      {border - 50, border + 50, func(c *caller) { c.ByCells = true }, false},
 		"one that has never sent a fix": {0, 300, func(c *caller) {
-			c.receive(&presence.Batch{Device: "watch", Rests: c.Now, Every: 20 * minute})
+			c.receive(&model.Batch{Device: "watch", Rests: c.Now, Every: 20 * minute})
 		}, true},
 	} {
 		c := newCaller()
-		report := func(id presence.DeviceID, north float64, every presence.Millis) {
-			c.receive(&presence.Batch{Device: id, Every: every, Fixes: []presence.Fix{{At: geo.Offset(centre, north, 0), TS: c.Now, Accuracy: 10}}})
+		report := func(id model.DeviceID, north float64, every presence.Millis) {
+			c.receive(&model.Batch{Device: id, Every: every, Fixes: []model.Fix{{At: geo.Offset(centre, north, 0), TS: c.Now, Accuracy: 10}}})
 			c.pass(step)
 		}
 		report(tablet, test.tablet, 20*minute)
@@ -167,7 +168,7 @@ func TestP2_ADeviceThatCannotKeepAnExpiringPositionLiveReplacesIt(t *testing.T) 
 	for name, test := range map[string]struct {
 		north   float64
 		silence presence.Millis
-		leader  presence.DeviceID
+		leader  model.DeviceID
 	}{
 		"across the border of a cell":  {border + 30, 8 * minute, phone},
 		"not while the position lasts": {border + 30, 2 * minute, tablet},
@@ -231,39 +232,39 @@ func TestStrayFixesOnAllSidesAreNoMove(t *testing.T) {
 }
 
 const (
-	phone  presence.DeviceID = "phone"
-	tablet presence.DeviceID = "tablet"
-	page   presence.DeviceID = "page"
+	phone  model.DeviceID = "phone"
+	tablet model.DeviceID = "tablet"
+	page   model.DeviceID = "page"
 
 	step   = presence.Millis(15_000) // passes after each event of a story
 	hour   = 60 * minute
 	school = 3000 // metres north of home
 )
 
-func driving(f *presence.Fix) { f.Speed = 10 }
-func rough(f *presence.Fix)   { f.Accuracy = 600 }
-func coarse(f *presence.Fix)  { f.Accuracy = 3000 }
-func byHand(f *presence.Fix)  { f.Mock, f.Accuracy = true, 0 }
+func driving(f *model.Fix) { f.Speed = 10 }
+func rough(f *model.Fix)   { f.Accuracy = 600 }
+func coarse(f *model.Fix)  { f.Accuracy = 3000 }
+func byHand(f *model.Fix)  { f.Mock, f.Accuracy = true, 0 }
 
-func aged(age presence.Millis) func(*presence.Fix) { return func(f *presence.Fix) { f.TS -= age } }
+func aged(age presence.Millis) func(*model.Fix) { return func(f *model.Fix) { f.TS -= age } }
 
 // fix reports a fix so many metres north of home.
-func (c *caller) fix(id presence.DeviceID, north float64, edits ...func(*presence.Fix)) {
-	fix := presence.Fix{At: geo.Offset(home, north, 0), TS: c.Now, Accuracy: 10}
+func (c *caller) fix(id model.DeviceID, north float64, edits ...func(*model.Fix)) {
+	fix := model.Fix{At: geo.Offset(home, north, 0), TS: c.Now, Accuracy: 10}
 	for _, edit := range edits {
 		edit(&fix)
 	}
-	c.receive(&presence.Batch{Device: id, Fixes: []presence.Fix{fix}})
+	c.receive(&model.Batch{Device: id, Fixes: []model.Fix{fix}})
 	c.pass(step)
 }
 
-func (c *caller) still(id presence.DeviceID) {
-	c.receive(&presence.Batch{Device: id, Rests: c.Now})
+func (c *caller) still(id model.DeviceID) {
+	c.receive(&model.Batch{Device: id, Rests: c.Now})
 	c.pass(step)
 }
 
 // drive takes a device from one spot to another, where it comes to rest.
-func (c *caller) drive(id presence.DeviceID, from, to float64) {
+func (c *caller) drive(id model.DeviceID, from, to float64) {
 	c.fix(id, from)
 	for _, north := range []float64{(from + to) / 2, to} {
 		c.pass(minute)
@@ -280,32 +281,32 @@ func (c *caller) leaveTablet() {
 	c.fix(tablet, 0)
 }
 
-func (c *caller) open(id presence.DeviceID) { c.set.Link(c.set.Add(&c.Context, id), 1) }
+func (c *caller) open(id model.DeviceID) { c.set.Link(c.set.Add(&c.Context, id), 1) }
 
-func (c *caller) close(id presence.DeviceID) {
+func (c *caller) close(id model.DeviceID) {
 	c.set.Link(c.set.Add(&c.Context, id), 0)
 	c.apply(c.set.Closed(&c.Context))
 }
 
-func (c *caller) lead(id presence.DeviceID) { c.apply(c.set.Request(&c.Context, id, false)) }
+func (c *caller) lead(id model.DeviceID) { c.apply(c.set.Request(&c.Context, id, false)) }
 
 // choosePage opens the page, and presses "Use my location".
-func (c *caller) choosePage(north float64, edits ...func(*presence.Fix)) {
+func (c *caller) choosePage(north float64, edits ...func(*model.Fix)) {
 	c.open(page)
 	c.lead(page)
 	c.fix(page, north, edits...)
 }
 
-func (c *caller) sos(id presence.DeviceID) {
+func (c *caller) sos(id model.DeviceID) {
 	c.apply(c.set.Request(&c.Context, id, true))
 	c.SOS = true
 }
 
 func (c *caller) restartWithoutHistory() {
-	c.restart(func(d *presence.LeadDevice) { d.Anchor, d.Last = nil, nil }, func() {})
+	c.restart(func(d *model.LeadDevice) { d.Anchor, d.Last = nil, nil }, func() {})
 }
 
-func withoutAnchor(d *presence.LeadDevice) { d.Anchor = nil }
+func withoutAnchor(d *model.LeadDevice) { d.Anchor = nil }
 
 // walkToWork leaves the tablet at home. The phone's only fix from work is too near to prove that move.
 func (c *caller) walkToWork() {
@@ -317,7 +318,7 @@ func (c *caller) walkToWork() {
 
 // loseLeadWithCoarseFixes has the phone at work report only coarse fixes for an hour, and then better ones.
 func (c *caller) loseLeadWithCoarseFixes() {
-	accurateTo := func(metres float32) func(*presence.Fix) { return func(f *presence.Fix) { f.Accuracy = metres } }
+	accurateTo := func(metres float32) func(*model.Fix) { return func(f *model.Fix) { f.Accuracy = metres } }
 	c.fix(phone, 1400, accurateTo(2000))
 	c.restart(withoutAnchor, func() {}) // the session of a tracking app ends between its reports
 	for range 3 {

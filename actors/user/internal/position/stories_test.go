@@ -1,6 +1,6 @@
 package position_test
 
-import "github.com/kith-nearby/kith/presence"
+import "github.com/kith-nearby/kith/internal/model"
 
 // stories show why each rule exists, and where it ends.
 var stories = []story{
@@ -91,7 +91,7 @@ var stories = []story{
 	{"new-but-outdated", "a resumed page vouches for a fix from home", outcome{phone, school}, func(c *caller) {
 		c.fix(phone, school)
 		c.open(page)
-		c.receive(&presence.Batch{Device: page, Rests: c.Now, Fixes: []presence.Fix{{At: home, TS: c.Now - hour, Accuracy: 10}}})
+		c.receive(&model.Batch{Device: page, Rests: c.Now, Fixes: []model.Fix{{At: home, TS: c.Now - hour, Accuracy: 10}}})
 	}},
 	{"new-but-coarse", "a laptop is located by its IP address", outcome{phone, 0}, func(c *caller) {
 		c.fix(phone, 0)
@@ -426,7 +426,7 @@ var stories = []story{
 		c.still(phone)
 	}},
 	{"no-rule", "a stray fix and a better one are no return", outcome{page, 5000}, func(c *caller) {
-		c.fix(phone, 0, func(f *presence.Fix) { f.Accuracy = 50 })
+		c.fix(phone, 0, func(f *model.Fix) { f.Accuracy = 50 })
 		c.open(page)
 		c.fix(page, 5000)
 		c.close(page)

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -46,14 +47,14 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Row is one fix with its owner.
 type Row struct {
 	User   presence.UserID
-	Device presence.DeviceID
-	Fix    presence.Fix
+	Device model.DeviceID
+	Fix    model.Fix
 }
 
 // Writer builds a pack. Its zero value is ready.
 type Writer struct {
 	body    []byte
-	devices map[presence.DeviceID]uint64
+	devices map[model.DeviceID]uint64
 	prev    Row
 	rows    int
 }
@@ -70,7 +71,7 @@ func (p *Writer) Add(r *Row) {
 		p.body = append(p.body[:0], version)
 		p.prev = Row{}
 		if p.devices == nil {
-			p.devices = make(map[presence.DeviceID]uint64)
+			p.devices = make(map[model.DeviceID]uint64)
 		}
 	}
 	f := &r.Fix
@@ -99,7 +100,7 @@ func (p *Writer) Add(r *Row) {
 	p.prev = *r
 }
 
-func (p *Writer) addDevice(b []byte, d presence.DeviceID) []byte {
+func (p *Writer) addDevice(b []byte, d model.DeviceID) []byte {
 	n, known := p.devices[d]
 	if !known {
 		n = uint64(len(p.devices))
@@ -113,7 +114,7 @@ func (p *Writer) addDevice(b []byte, d presence.DeviceID) []byte {
 	return b
 }
 
-func flagsOf(f *presence.Fix) byte {
+func flagsOf(f *model.Fix) byte {
 	var flags byte
 	for i, v := range [...]float32{f.Accuracy, f.Altitude, f.Speed, f.Heading, f.Battery} {
 		if presence.IsSet(v) {
@@ -144,7 +145,7 @@ func (p *Writer) Finish() []byte {
 // Reader reads a pack row by row.
 type Reader struct {
 	rest    []byte
-	devices []presence.DeviceID
+	devices []model.DeviceID
 	Row     Row   // the row that Next read
 	Err     error // nil or ErrDamaged
 }
@@ -236,7 +237,7 @@ func (u *Reader) word() uint32 {
 	return v
 }
 
-func (u *Reader) readDevice() presence.DeviceID {
+func (u *Reader) readDevice() model.DeviceID {
 	n := u.uvarint()
 	if n < uint64(len(u.devices)) {
 		return u.devices[n]
@@ -248,7 +249,7 @@ func (u *Reader) readDevice() presence.DeviceID {
 	}
 	u.devices = slices.Grow(u.devices, 1)[:n+1]
 	if name := u.rest[:length]; string(u.devices[n]) != string(name) {
-		u.devices[n] = presence.DeviceID(name)
+		u.devices[n] = model.DeviceID(name)
 	}
 	u.rest = u.rest[length:]
 	return u.devices[n]

@@ -7,17 +7,18 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 func samplePack() []byte {
 	var p Writer
 	for i := range 20 {
-		f := presence.Fix{
+		f := model.Fix{
 			At: geo.Point{Lat: int32(i * 1000), Lng: -int32(i)}, Seq: uint64(i), TS: presence.Millis(1000 * i), Sent: presence.Millis(i),
 			Accuracy: float32(i), Altitude: presence.Unset(), Speed: presence.Unset(), Heading: 3, Battery: 1, Mock: i%2 == 0,
 		}
-		p.Add(&Row{User: presence.UserID(1 + i/3), Device: presence.DeviceID(rune('a' + i%2)), Fix: f})
+		p.Add(&Row{User: presence.UserID(1 + i/3), Device: model.DeviceID(rune('a' + i%2)), Fix: f})
 	}
 	return p.Finish()
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -104,7 +105,7 @@ func (db *DB) Unsuspend(ctx context.Context, id presence.UserID) error {
 
 // RevokeAll implements store.Administration. The schema deletes the invites and subscriptions of each
 // key with it, and the user's room invites at a lockout.
-func (db *DB) RevokeAll(ctx context.Context, id presence.UserID, notBefore presence.Millis, spare *store.Secret) (l store.Lockout, revoked []presence.DeviceID, err error) {
+func (db *DB) RevokeAll(ctx context.Context, id presence.UserID, notBefore presence.Millis, spare *store.Secret) (l store.Lockout, revoked []model.DeviceID, err error) {
 	spared, raised := "", greatest("not_before", "?2")
 	if spare != nil {
 		spared = hexHash(*spare)
@@ -113,7 +114,7 @@ func (db *DB) RevokeAll(ctx context.Context, id presence.UserID, notBefore prese
 		if l, err = lockOut(ctx, tx, "not_before = "+raised+", spared_for = "+raised+", spared = ?3", int64(id), int64(notBefore), spared); err != nil {
 			return err
 		}
-		if revoked, err = ScanColumn[presence.DeviceID](ctx, tx, "DELETE FROM device_key WHERE user = ? AND hash <> ? RETURNING device", int64(id), spared); err != nil {
+		if revoked, err = ScanColumn[model.DeviceID](ctx, tx, "DELETE FROM device_key WHERE user = ? AND hash <> ? RETURNING device", int64(id), spared); err != nil {
 			return err
 		}
 		for _, device := range revoked {

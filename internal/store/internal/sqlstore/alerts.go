@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -23,7 +24,7 @@ type alertTx struct {
 }
 
 // alerting returns a change that runs do, which may ask once for the audience of each observation.
-func alerting(s scope, rules store.AlertRules, all []*presence.Observation, ahead viewersOf, do func(*alertTx) error) *member {
+func alerting(s scope, rules store.AlertRules, all []*model.Observation, ahead viewersOf, do func(*alertTx) error) *member {
 	var audiences uint64
 	for _, o := range all {
 		audiences += uint64(bit(needsAudience(o)))
@@ -39,14 +40,14 @@ func alerting(s scope, rules store.AlertRules, all []*presence.Observation, ahea
 }
 
 // Observe implements store.Alerts.
-func (db *DB) Observe(ctx context.Context, all []*presence.Observation, rules store.AlertRules) error {
+func (db *DB) Observe(ctx context.Context, all []*model.Observation, rules store.AlertRules) error {
 	if err := db.makeAlerts(ctx, all, rules); err != nil {
 		return err
 	}
 	return db.applyDefaults(ctx, all) // last, so that a new friend's SOS does not wait for it
 }
 
-func (db *DB) makeAlerts(ctx context.Context, all []*presence.Observation, rules store.AlertRules) error {
+func (db *DB) makeAlerts(ctx context.Context, all []*model.Observation, rules store.AlertRules) error {
 	all, err := db.withoutIdleSOS(ctx, all)
 	if err != nil || len(all) == 0 {
 		return err
@@ -55,7 +56,7 @@ func (db *DB) makeAlerts(ctx context.Context, all []*presence.Observation, rules
 	if err != nil {
 		return err
 	}
-	return inChunks(db, all, maxOwners, ahead.scope, func(some []*presence.Observation, owners []Owner) error {
+	return inChunks(db, all, maxOwners, ahead.scope, func(some []*model.Observation, owners []Owner) error {
 		m := alerting(scope{owners: owners}, rules, some, ahead, func(tx *alertTx) error { return tx.observe(some) })
 		if m.kind = observations; !slices.ContainsFunc(some, needsAudience) {
 			m.revs = new(0)
@@ -64,7 +65,7 @@ func (db *DB) makeAlerts(ctx context.Context, all []*presence.Observation, rules
 	})
 }
 
-func (tx *alertTx) observe(all []*presence.Observation) error {
+func (tx *alertTx) observe(all []*model.Observation) error {
 	crossings, err := tx.moveSides(all)
 	if err != nil {
 		return err
@@ -72,13 +73,13 @@ func (tx *alertTx) observe(all []*presence.Observation) error {
 	for i, o := range all {
 		var err error
 		switch o.Kind {
-		case presence.PlaceAlert:
+		case model.PlaceAlert:
 			err = tx.announce(o, &crossings[i])
-		case presence.SOSAlert:
+		case model.SOSAlert:
 			err = tx.moveSOS(o)
-		case presence.NearAlert:
+		case model.NearAlert:
 			err = tx.approach(o)
-		case presence.BatteryAlert:
+		case model.BatteryAlert:
 			err = tx.battery(o)
 		}
 		if err != nil && !errors.Is(err, store.ErrNotFound) {
@@ -98,7 +99,7 @@ func idList(ids ...presence.UserID) string {
 }
 
 // tell sends an alert to the connections of some users.
-func (tx *alertTx) tell(a *presence.Alert, to []presence.UserID) {
+func (tx *alertTx) tell(a *model.Alert, to []presence.UserID) {
 	if len(to) > 0 {
 		logChange(tx.loggedTx, store.Change{Alerted: &store.Alerted{Alert: *a, To: to}})
 	}
@@ -106,9 +107,9 @@ func (tx *alertTx) tell(a *presence.Alert, to []presence.UserID) {
 
 // publish queues an alert for the webhooks that want it. In a full queue, it replaces the
 // user's waiting alerts of its kind.
-func (tx *alertTx) publish(a *presence.Alert, user presence.UserID, n uint64) error {
+func (tx *alertTx) publish(a *model.Alert, user presence.UserID, n uint64) error {
 	var key int64
-	if a.Kind == presence.SOSAlert {
+	if a.Kind == model.SOSAlert {
 		key = int64(user)
 	}
 	const sameKind = " FROM event WHERE webhook = ?1 AND user = ?2 AND friend = ?3"
@@ -126,7 +127,7 @@ func (tx *alertTx) publish(a *presence.Alert, user presence.UserID, n uint64) er
 			w.id, int64(user), key, string(a.User), int64(n), int64(tx.Now), encodeAlert(a)); err != nil {
 			return err
 		}
-		if a.Kind == presence.SOSAlert {
+		if a.Kind == model.SOSAlert {
 			if err := tx.hasten(w.id, user, []presence.UserID{user}); err != nil {
 				return err
 			}
@@ -136,7 +137,7 @@ func (tx *alertTx) publish(a *presence.Alert, user presence.UserID, n uint64) er
 }
 
 // approach records that a friend is near the user, or no longer is.
-func (tx *alertTx) approach(o *presence.Observation) error {
+func (tx *alertTx) approach(o *model.Observation) error {
 	pair := []any{int64(o.User), int64(o.Friend), bit(o.On)}
 	err := tx.QueryRowContext(tx.ctx, "UPDATE alert_choice SET is_near = ?3 WHERE user = ?1 AND friend = ?2 AND near = 1 AND is_near <> ?3 RETURNING 1", pair...).Scan(new(int))
 	if err != nil || !o.On {
@@ -150,12 +151,12 @@ func (tx *alertTx) approach(o *presence.Observation) error {
 	if err != nil || sharing(friend.All, f.Theirs).Mode(tx.Now) == presence.None {
 		return err
 	}
-	alert := &presence.Alert{Kind: presence.NearAlert, User: friend.Public, On: true, TS: o.TS}
+	alert := &model.Alert{Kind: model.NearAlert, User: friend.Public, On: true, TS: o.TS}
 	return tx.notifyShared(alert, max(friend.AllRev, f.Rev), o.Friend, []presence.UserID{o.User})
 }
 
 // battery tells each friend who wants to know once that the battery is low, until it has recovered.
-func (tx *alertTx) battery(o *presence.Observation) error {
+func (tx *alertTx) battery(o *model.Observation) error {
 	if !o.On {
 		_, err := tx.ExecContext(tx.ctx, "UPDATE alert_choice SET is_low = 0 WHERE friend = ? AND is_low = 1", int64(o.User))
 		return err
@@ -173,5 +174,5 @@ func (tx *alertTx) battery(o *presence.Observation) error {
 		WHERE friend = ?2 AND battery = 1 AND is_low = 0 AND user IN (SELECT id FROM batch) RETURNING user`, rows.json(), int64(o.User))); err != nil {
 		return err
 	}
-	return tx.notifyShared(&presence.Alert{Kind: presence.BatteryAlert, User: a.public, On: true, TS: o.TS}, a.rev, o.User, to)
+	return tx.notifyShared(&model.Alert{Kind: model.BatteryAlert, User: a.public, On: true, TS: o.TS}, a.rev, o.User, to)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -28,7 +29,7 @@ func (r *roomTx) seat(user presence.UserID) error {
 }
 
 // readRoom is inRoom without the lock, for reading.
-func (db *DB) readRoom(ctx context.Context, key presence.RoomKey, now presence.Millis, do func(r *roomTx) error) error {
+func (db *DB) readRoom(ctx context.Context, key model.RoomKey, now presence.Millis, do func(r *roomTx) error) error {
 	return db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
 		r := roomTx{ctx: ctx, tx: tx}
 		if err := r.load("id = ?1", int64(key), now); err != nil {
@@ -39,10 +40,10 @@ func (db *DB) readRoom(ctx context.Context, key presence.RoomKey, now presence.M
 }
 
 // Resume implements store.Attendance.
-func (db *DB) Resume(ctx context.Context, user presence.UserID, now presence.Millis) (all []presence.Stay, err error) {
-	var keys []presence.RoomKey
+func (db *DB) Resume(ctx context.Context, user presence.UserID, now presence.Millis) (all []model.Stay, err error) {
+	var keys []model.RoomKey
 	read := func(ctx context.Context, tx Tx) (err error) {
-		keys, err = ScanColumn[presence.RoomKey](ctx, tx,
+		keys, err = ScanColumn[model.RoomKey](ctx, tx,
 			"SELECT s.room FROM stay s JOIN room r ON r.id = s.room WHERE s.user = ? AND r.until > ? ORDER BY s.since", int64(user), int64(now))
 		return err
 	}
@@ -79,7 +80,7 @@ func (db *DB) Resume(ctx context.Context, user presence.UserID, now presence.Mil
 
 // Reseat begins a visit in the rooms from which a user is absent, or only in room unless that is 0.
 // It returns their stays, with Visit 0 for a room that has no seat. Such a room takes no lock.
-func (db *DB) Reseat(ctx context.Context, user presence.UserID, room presence.RoomKey, now presence.Millis) (all []presence.Stay, err error) {
+func (db *DB) Reseat(ctx context.Context, user presence.UserID, room model.RoomKey, now presence.Millis) (all []model.Stay, err error) {
 	absent, err := lookUp(ctx, db, stayFields, selectStay+"s.user = ? AND s.here = 0 AND r.until > ?", int64(user), int64(now))
 	if err != nil {
 		return nil, err
@@ -88,7 +89,7 @@ func (db *DB) Reseat(ctx context.Context, user presence.UserID, room presence.Ro
 		if room != 0 && s.Room != room {
 			continue
 		}
-		var seated presence.Stay
+		var seated model.Stay
 		err := db.readRoom(ctx, s.Room, now, func(r *roomTx) error { return r.seat(user) })
 		if err == nil {
 			err = db.inRoom(ctx, ofRoom(s.Room), byKey, int64(s.Room), now, func(r *roomTx) (err error) {
@@ -110,7 +111,7 @@ func (db *DB) Reseat(ctx context.Context, user presence.UserID, room presence.Ro
 }
 
 // Admit implements store.Attendance.
-func (db *DB) Admit(ctx context.Context, key presence.RoomKey, user presence.UserID, now presence.Millis) (s presence.Stay, err error) {
+func (db *DB) Admit(ctx context.Context, key model.RoomKey, user presence.UserID, now presence.Millis) (s model.Stay, err error) {
 	var present bool
 	read := func(r *roomTx) (err error) {
 		if s, err = r.stay(user); errors.Is(err, store.ErrNotFound) {
@@ -137,7 +138,7 @@ func (db *DB) Admit(ctx context.Context, key presence.RoomKey, user presence.Use
 
 // Roster implements store.Attendance. It takes one round trip, since every peer causes one when a room
 // changes nodes. The room is read first: spots that are newer than its Rev arrive again with that change.
-func (db *DB) Roster(ctx context.Context, key presence.RoomKey, now presence.Millis) (roster store.Roster, err error) {
+func (db *DB) Roster(ctx context.Context, key model.RoomKey, now presence.Millis) (roster store.Roster, err error) {
 	roster.Present = map[presence.UserID]uint64{}
 	err = db.readBatch(ctx,
 		Query{"SELECT " + roomColumns + ", tenure FROM room WHERE id = ? AND until > ?", []any{int64(key), int64(now)}, func(row Row) error {
@@ -158,8 +159,8 @@ func (db *DB) Roster(ctx context.Context, key presence.RoomKey, now presence.Mil
 }
 
 // OccupiedRooms implements store.Attendance.
-func (db *DB) OccupiedRooms(ctx context.Context) (map[presence.RoomKey]presence.RoomID, error) {
-	all := map[presence.RoomKey]presence.RoomID{}
+func (db *DB) OccupiedRooms(ctx context.Context) (map[model.RoomKey]presence.RoomID, error) {
+	all := map[model.RoomKey]presence.RoomID{}
 	return all, db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
 		return ScanMap(ctx, tx, all, "SELECT id, public FROM room r WHERE EXISTS (SELECT 1 FROM stay WHERE room = r.id AND here = 1)")
 	})

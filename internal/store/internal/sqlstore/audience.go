@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/revision"
 	"github.com/kith-nearby/kith/internal/domain/visibility"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -17,7 +18,7 @@ import (
 type audience struct {
 	public    presence.PublicID
 	rev       uint64 // taken for this alert
-	all       presence.Share
+	all       model.Share
 	allRevs   shareRevs
 	suspended bool
 	lifted    string // as an idList: the friends, or 0 for everyone, whose restriction ended after the fix of a crossing
@@ -33,10 +34,10 @@ type viewers struct {
 	subscribers []presence.UserID // who want notifications of the observation's kind, in order
 }
 
-type viewersOf map[*presence.Observation]*viewers
+type viewersOf map[*model.Observation]*viewers
 
 // readAhead returns nil for a database whose lists have no versions.
-func (db *DB) readAhead(ctx context.Context, all ...*presence.Observation) (ahead viewersOf, err error) {
+func (db *DB) readAhead(ctx context.Context, all ...*model.Observation) (ahead viewersOf, err error) {
 	if db.dialect.FriendLists && slices.ContainsFunc(all, needsAudience) {
 		err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
 			ahead, err = db.readViewers(ctx, tx, all...)
@@ -47,7 +48,7 @@ func (db *DB) readAhead(ctx context.Context, all ...*presence.Observation) (ahea
 }
 
 // scope returns the users of an observation and its known subscribers.
-func (ahead viewersOf) scope(o *presence.Observation) scope {
+func (ahead viewersOf) scope(o *model.Observation) scope {
 	users := []presence.UserID{o.User, o.Friend}
 	if v := ahead[o]; v != nil {
 		users = append(users, v.ids(func(f *friend) bool {
@@ -60,20 +61,20 @@ func (ahead viewersOf) scope(o *presence.Observation) scope {
 
 // restriction describes a friend who is suspended, or does not share exactly with everyone.
 type restriction struct {
-	all       presence.Share
+	all       model.Share
 	suspended bool
 }
 
 // needsAudience reports whether recording o may tell friends.
-func needsAudience(o *presence.Observation) bool {
-	return o.Kind == presence.SOSAlert || o.Kind == presence.PlaceAlert && !o.Stays && !o.Quiet || o.Kind == presence.BatteryAlert && o.On
+func needsAudience(o *model.Observation) bool {
+	return o.Kind == model.SOSAlert || o.Kind == model.PlaceAlert && !o.Stays && !o.Quiet || o.Kind == model.BatteryAlert && o.On
 }
 
 // choiceColumns are the columns of alert_choice that select the subscribers.
-var choiceColumns = map[presence.AlertKind]string{presence.PlaceAlert: "places", presence.BatteryAlert: "battery"}
+var choiceColumns = map[model.AlertKind]string{model.PlaceAlert: "places", model.BatteryAlert: "battery"}
 
 // readViewers reads the viewers of each observation that needs them, in two round trips.
-func (db *DB) readViewers(ctx context.Context, tx Tx, all ...*presence.Observation) (viewersOf, error) {
+func (db *DB) readViewers(ctx context.Context, tx Tx, all ...*model.Observation) (viewersOf, error) {
 	of := make(viewersOf, len(all))
 	var lists, details []Query
 	for _, o := range all {
@@ -97,9 +98,9 @@ func (db *DB) readViewers(ctx context.Context, tx Tx, all ...*presence.Observati
 	return of, readAll(ctx, tx, details...)
 }
 
-func (v *viewers) readList(db *DB, o *presence.Observation) Query {
+func (v *viewers) readList(db *DB, o *model.Observation) Query {
 	var keep func(presence.UserID) bool
-	if o.Kind != presence.SOSAlert && !o.Everywhere {
+	if o.Kind != model.SOSAlert && !o.Everywhere {
 		keep = func(id presence.UserID) bool {
 			_, inRange := slices.BinarySearch(o.InRange, id)
 			return inRange
@@ -128,7 +129,7 @@ func (v *viewers) readRestrictions(db *DB) Query {
 }
 
 // audience runs the queued writes, and returns the audience of o.
-func (tx *alertTx) audience(o *presence.Observation) (a audience, err error) {
+func (tx *alertTx) audience(o *model.Observation) (a audience, err error) {
 	tx.queueAudience(&a, o)
 	if err := tx.flush(tx.ctx); err != nil {
 		return a, err
@@ -144,8 +145,8 @@ const liftedAfter = `(SELECT ',' || coalesce(string_agg(CAST(coalesce(other, 0) 
 
 // takenBy returns the latest time at which the earlier fix of a crossing may have been taken. A crossing also
 // reveals the previous side, which the revisions of a restored backup do not protect. No lift applies to other observations.
-func takenBy(o *presence.Observation) presence.Millis {
-	if o.Kind != presence.PlaceAlert {
+func takenBy(o *model.Observation) presence.Millis {
+	if o.Kind != model.PlaceAlert {
 		return math.MaxInt64
 	}
 	earlier := o.TS
@@ -163,7 +164,7 @@ func (a *audience) wasRestricted(friend presence.UserID) bool {
 }
 
 // queueAudience queues the reads of an audience, which completeAudience needs.
-func (tx *alertTx) queueAudience(a *audience, o *presence.Observation) {
+func (tx *alertTx) queueAudience(a *audience, o *model.Observation) {
 	_, version := tx.db.friendList()
 	tx.pending = append(tx.pending, Statement{
 		"SELECT public, mode, until, then_mode, area_rev, exact_rev, suspended <> 0, " + version + ", " + liftedAfter + " FROM user WHERE id = ?1",
@@ -178,7 +179,7 @@ func (tx *alertTx) queueAudience(a *audience, o *presence.Observation) {
 // completeAudience adds the revision and the viewers. The user's own shares are those of this
 // transaction: viewers that were read before a change of a friendship are read again.
 // The friends' own settings may be a moment older, which reveals nothing of the user.
-func (tx *alertTx) completeAudience(a *audience, o *presence.Observation) (err error) {
+func (tx *alertTx) completeAudience(a *audience, o *model.Observation) (err error) {
 	tx.unusedRevs--
 	a.rev = *tx.lastRev - tx.unusedRevs
 	if a.public == "" {
@@ -195,7 +196,7 @@ func (tx *alertTx) completeAudience(a *audience, o *presence.Observation) (err e
 }
 
 // sharing is the view of a user with these shares, for everyone and for the viewer.
-func sharing(all, one presence.Share) visibility.Pair {
+func sharing(all, one model.Share) visibility.Pair {
 	return visibility.Pair{User: visibility.Shares{All: all, One: one}}
 }
 
@@ -205,18 +206,18 @@ func exact(view visibility.Pair, now presence.Millis) bool {
 }
 
 // revOf restores the high bits of an observation's revision.
-func (a *audience) revOf(o *presence.Observation) uint64 {
+func (a *audience) revOf(o *model.Observation) uint64 {
 	return revision.Full(uint32(o.Shares), cmp.Or(o.AsOf, a.rev))
 }
 
 // shown reports whether the share with everyone has been exact since the observation.
-func (a *audience) shown(o *presence.Observation, now presence.Millis) bool {
-	return exact(sharing(a.all, presence.Share{}), now) && a.allRevs.exact <= a.revOf(o) && !a.wasRestricted(0)
+func (a *audience) shown(o *model.Observation, now presence.Millis) bool {
+	return exact(sharing(a.all, model.Share{}), now) && a.allRevs.exact <= a.revOf(o) && !a.wasRestricted(0)
 }
 
 // witnesses returns the friends who may know of o: they have been allowed the user's exact
 // position from then until now.
-func (tx *alertTx) witnesses(a *audience, o *presence.Observation) []presence.UserID {
+func (tx *alertTx) witnesses(a *audience, o *model.Observation) []presence.UserID {
 	if !a.shown(o, tx.Now) {
 		return nil
 	}

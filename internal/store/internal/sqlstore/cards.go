@@ -4,12 +4,13 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // SetCard implements store.Users.
-func (db *DB) SetCard(ctx context.Context, id presence.UserID, change presence.CardChange) (s store.Shown, err error) {
+func (db *DB) SetCard(ctx context.Context, id presence.UserID, change model.CardChange) (s store.Shown, err error) {
 	// The rooms are locked because the viewers include everybody who is present in them.
 	err = db.change(ctx, ofUsers(id).searching(roomsOfUser, int64(id)), func(ctx context.Context, tx Tx) error {
 		if err := needRows(ctx, tx, roomsOfUser, int64(id)); err != nil {
@@ -47,7 +48,7 @@ func (db *DB) SetCard(ctx context.Context, id presence.UserID, change presence.C
 }
 
 // Cards implements store.Users.
-func (db *DB) Cards(ctx context.Context, users []presence.PublicID) (all []presence.Person, err error) {
+func (db *DB) Cards(ctx context.Context, users []presence.PublicID) (all []model.Person, err error) {
 	const selectCard, hasCard = "SELECT public, name, color FROM ", " AND (name <> '' OR color <> '')"
 	var query, arg string
 	if len(users) == 1 { // the usual case: a friend has come into range
@@ -63,5 +64,5 @@ func (db *DB) Cards(ctx context.Context, users []presence.PublicID) (all []prese
 			query = selectCard + "user WHERE public " + db.among("SELECT value ->> 0 FROM "+db.dialect.JSONArray) + hasCard
 		}
 	}
-	return lookUp(ctx, db, func(p *presence.Person) []any { return []any{&p.User, &p.Card.Name, &p.Card.Color} }, query, arg)
+	return lookUp(ctx, db, func(p *model.Person) []any { return []any{&p.User, &p.Card.Name, &p.Card.Color} }, query, arg)
 }

@@ -6,16 +6,17 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Choose implements store.AlertChoices.
-func (db *DB) Choose(ctx context.Context, user presence.UserID, c presence.AlertChoice) error {
+func (db *DB) Choose(ctx context.Context, user presence.UserID, c model.AlertChoice) error {
 	return db.change(ctx, ofUsers(user).searching(userNamed, string(c.Friend)), func(ctx context.Context, tx Tx) error {
 		var friend presence.UserID
-		var was presence.AlertChoice
+		var was model.AlertChoice
 		if err := tx.QueryRowContext(ctx, `SELECT u.id, coalesce(c.near, 0) = 1, coalesce(c.battery, 0) = 1
 			FROM user u JOIN friendship f ON f.user = ?1 AND f.friend = u.id LEFT JOIN alert_choice c ON c.user = ?1 AND c.friend = u.id
 			WHERE u.public = ?2`, int64(user), string(c.Friend)).Scan(&friend, &was.Near, &was.Battery); err != nil {
@@ -29,7 +30,7 @@ func (db *DB) Choose(ctx context.Context, user presence.UserID, c presence.Alert
 			ON CONFLICT (user, friend) DO UPDATE SET near = ?3, places = ?4, silent = ?5, battery = ?6, is_near = alert_choice.is_near * ?3,
 				is_low = alert_choice.is_low * ?6, seen = alert_choice.seen * ?5, due = alert_choice.due * ?5`
 		args := []any{int64(user), int64(friend), bit(c.Near), bit(c.Places), bit(c.Silent), bit(c.Battery)}
-		if c == (presence.AlertChoice{Friend: c.Friend}) {
+		if c == (model.AlertChoice{Friend: c.Friend}) {
 			write, args = "DELETE FROM alert_choice WHERE user = ?1 AND friend = ?2", args[:2]
 		}
 		_, err := tx.ExecContext(ctx, write, args...)
@@ -44,8 +45,8 @@ func (db *DB) Choose(ctx context.Context, user presence.UserID, c presence.Alert
 }
 
 // Choices implements store.AlertChoices.
-func (db *DB) Choices(ctx context.Context, user presence.UserID) ([]presence.AlertChoice, error) {
-	return lookUp(ctx, db, func(c *presence.AlertChoice) []any {
+func (db *DB) Choices(ctx context.Context, user presence.UserID) ([]model.AlertChoice, error) {
+	return lookUp(ctx, db, func(c *model.AlertChoice) []any {
 		return []any{&c.Friend, &c.Near, &c.Places, &c.Silent, &c.Battery}
 	},
 		`SELECT u.public, c.near = 1, c.places = 1, c.silent = 1, c.battery = 1
@@ -121,5 +122,5 @@ func (tx *alertTx) reportSilence(s *store.Silence) error {
 		int64(viewer), int64(friend), int64(s.Alerted)).Scan(new(int)); err != nil {
 		return err
 	}
-	return tx.notify(&presence.Alert{Kind: presence.SilentAlert, User: s.Friend.Public, On: true, TS: s.Seen}, friend, []presence.UserID{viewer})
+	return tx.notify(&model.Alert{Kind: model.SilentAlert, User: s.Friend.Public, On: true, TS: s.Seen}, friend, []presence.UserID{viewer})
 }

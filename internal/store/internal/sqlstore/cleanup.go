@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/job"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // cleanupBatch is the number of rows that a cleanup changes in one transaction.
@@ -66,7 +66,7 @@ func (db *DB) trimTables(ctx context.Context) error {
 		expiry{table: "report", key: "created", before: now.Add(-greeting.ReportRetention).UnixMilli()},
 		expiry{table: "introduction", key: "expires", before: now.UnixMilli()},
 		expiry{table: "meeting", key: "last_end", before: now.UnixMilli() - int64(poolKept), also: " AND last_end <> 0", set: "last_pool = '', last_end = 0"},
-		expiry{table: "former_profile", key: "last", before: now.Add(-presence.StrangerIDLife).UnixMilli()})
+		expiry{table: "former_profile", key: "last", before: now.Add(-model.StrangerIDLife).UnixMilli()})
 }
 
 // trimExpired makes one query unless a row has expired. It leaves rows that are being changed to its next call.

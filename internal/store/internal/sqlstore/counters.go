@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -46,12 +47,12 @@ func (db *DB) numberSessions(ctx context.Context, calls [][]Query) error {
 }
 
 // NextSession implements store.SessionNumbers.
-func (db *DB) NextSession(ctx context.Context, user presence.UserID, atLeast presence.Session) (next presence.Session, err error) {
+func (db *DB) NextSession(ctx context.Context, user presence.UserID, atLeast model.Session) (next model.Session, err error) {
 	table := "user"
 	if user.Guest() {
 		table, user = "guest", user-presence.FirstGuest
 	} else if db.dialect.Lateral {
-		next, err = share(ctx, db.sessions, func(n *presence.Session) []Query {
+		next, err = share(ctx, db.sessions, func(n *model.Session) []Query {
 			return []Query{{raiseSession, []any{int64(user), int64(atLeast)}, func(row Row) error { return row.Scan(n) }}}
 		})
 		if next != 0 || err != nil {

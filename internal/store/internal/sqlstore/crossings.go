@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/internal/domain/visibility"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,7 +18,7 @@ const crossingPolledFor = presence.Millis(60 * 60_000)
 
 // replaceCrossing stores o as the last crossing of its place and direction. It keeps the previous one
 // for the friends who are not told of o, because its disappearance would reveal o.
-func (tx *alertTx) replaceCrossing(o *presence.Observation, a *audience, told []presence.UserID) {
+func (tx *alertTx) replaceCrossing(o *model.Observation, a *audience, told []presence.UserID) {
 	user, place, viewers, expired := int64(o.User), string(o.Place), idList(told...), int64(tx.Now-crossingPolledFor)
 	if len(told) < len(a.friends) {
 		tx.later("DELETE FROM crossing WHERE user = ? AND place LIKE '% %' AND ts <= ?", user, expired)
@@ -33,19 +34,19 @@ func (tx *alertTx) replaceCrossing(o *presence.Observation, a *audience, told []
 
 // polledCrossing is a crossing with what decides whether a viewer may still fetch it.
 type polledCrossing struct {
-	presence.PlaceTransition
+	model.PlaceTransition
 	rev  uint64
 	view visibility.Pair
 }
 
 func (c *polledCrossing) fields() []any {
-	c.Kind = presence.PlaceAlert
+	c.Kind = model.PlaceAlert
 	return []any{&c.User, &c.Place, &c.Name, &c.Created, &c.On, &c.TS, &c.rev, &c.view.User.All.Mode, &c.view.User.One.Mode, &c.view.Suspended}
 }
 
 // TakeCrossings implements store.Geofences. A crossing waits for the app like a queued notification,
 // and so needs a share that has been exact since, and the history of its time.
-func (db *DB) TakeCrossings(ctx context.Context, viewer presence.UserID, device presence.DeviceID, since presence.Millis) ([]presence.PlaceTransition, error) {
+func (db *DB) TakeCrossings(ctx context.Context, viewer presence.UserID, device model.DeviceID, since presence.Millis) ([]model.PlaceTransition, error) {
 	id := int64(viewer)
 	rows, err := lookUp(ctx, db, (*polledCrossing).fields,
 		`SELECT u.public, g.id, g.name, g.created, c.arrived = 1, c.ts, c.rev, u.mode, f.their_mode, u.suspended <> 0
@@ -56,7 +57,7 @@ func (db *DB) TakeCrossings(ctx context.Context, viewer presence.UserID, device 
 			AND c.ts >= coalesce((SELECT cleared FROM arrival_setting WHERE user = c.user), 0)
 			AND c.rev > coalesce((SELECT rev FROM crossing_cursor WHERE user = ?1 AND device = ?2), 0)
 		ORDER BY c.rev, c.ts`, id, string(device), int64(since), "%"+idList(viewer)+"%")
-	var all []presence.PlaceTransition
+	var all []model.PlaceTransition
 	var last int64
 	for _, c := range rows {
 		// The stored modes are current, because a job replaces each timed share at its end.
@@ -84,10 +85,10 @@ func (db *DB) TakeCrossings(ctx context.Context, viewer presence.UserID, device 
 
 // lastOfEachKind keeps the last transition of each place and direction. An earlier one is stored only
 // for the sake of other friends, and must not reveal their shares.
-func lastOfEachKind(all []presence.PlaceTransition) (last []presence.PlaceTransition) {
+func lastOfEachKind(all []model.PlaceTransition) (last []model.PlaceTransition) {
 	type kind struct {
 		user    presence.PublicID
-		place   presence.PlaceID
+		place   model.PlaceID
 		arrived bool
 	}
 	seen := map[kind]bool{}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/job"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // selectDeadlines has one column for each job.Kind. A time may be too early, which costs a query,
@@ -22,7 +22,7 @@ var selectDeadlines = func() string {
 		job.Crossings:  {"min(due) FROM geofence WHERE due <> 0"},
 		job.Silences: {
 			"min(due) FROM alert_choice WHERE silent = 1",
-			fmt.Sprintf("min(max(since, pressed, reminded)) + %d FROM sos", presence.SOSReminder),
+			fmt.Sprintf("min(max(since, pressed, reminded)) + %d FROM sos", model.SOSReminder),
 		},
 		job.Push:       {"min(due) FROM push_queue WHERE sos = 0", "min(due) FROM push_queue WHERE sos = 1"},
 		job.PushExpiry: {"0 FROM push_message"},

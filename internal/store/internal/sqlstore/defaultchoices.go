@@ -5,20 +5,21 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // DefaultChoice implements store.AlertDefaults.
-func (db *DB) DefaultChoice(ctx context.Context, user presence.UserID) (presence.AlertChoice, error) {
-	return lookUpOne(ctx, db, func(c *presence.AlertChoice) []any { return []any{&c.Near, &c.Places, &c.Silent, &c.Battery} },
+func (db *DB) DefaultChoice(ctx context.Context, user presence.UserID) (model.AlertChoice, error) {
+	return lookUpOne(ctx, db, func(c *model.AlertChoice) []any { return []any{&c.Near, &c.Places, &c.Silent, &c.Battery} },
 		"SELECT near = 1, places = 1, silent = 1, battery = 1 FROM alert_default WHERE user = ?", int64(user))
 }
 
 // ChooseForAll implements store.AlertDefaults. Each friend takes a change of its own, so that
 // many friends do not hold up other accounts.
-func (db *DB) ChooseForAll(ctx context.Context, user presence.UserID, c presence.AlertChoice) error {
+func (db *DB) ChooseForAll(ctx context.Context, user presence.UserID, c model.AlertChoice) error {
 	if err := db.update(ctx, ofUsers(user), execOnly(
 		`INSERT INTO alert_default (user, near, places, silent, battery) SELECT id, ?2, ?3, ?4, ?5 FROM user WHERE id = ?1
 		ON CONFLICT (user) DO UPDATE SET near = ?2, places = ?3, silent = ?4, battery = ?5`,
@@ -47,8 +48,8 @@ func unlessNotFound(err error) error {
 }
 
 // applyDefaults gives the new friendships among observations their users' default choices.
-func (db *DB) applyDefaults(ctx context.Context, all []*presence.Observation) error {
-	began := slices.DeleteFunc(slices.Clone(all), func(o *presence.Observation) bool { return o.Kind != presence.SOSAlert || o.Friend == 0 })
+func (db *DB) applyDefaults(ctx context.Context, all []*model.Observation) error {
+	began := slices.DeleteFunc(slices.Clone(all), func(o *model.Observation) bool { return o.Kind != model.SOSAlert || o.Friend == 0 })
 	if len(began) == 0 {
 		return nil
 	}
@@ -62,9 +63,9 @@ func (db *DB) applyDefaults(ctx context.Context, all []*presence.Observation) er
 	if err := db.readBatch(ctx, collect(&choosers, idField, query, ids.json())); err != nil {
 		return err
 	}
-	began = slices.DeleteFunc(began, func(o *presence.Observation) bool { return !slices.Contains(choosers, o.User) })
-	return task.Each(began, fanOut, func(o *presence.Observation) error {
-		c, err := lookUpOne(ctx, db, func(c *presence.AlertChoice) []any {
+	began = slices.DeleteFunc(began, func(o *model.Observation) bool { return !slices.Contains(choosers, o.User) })
+	return task.Each(began, fanOut, func(o *model.Observation) error {
+		c, err := lookUpOne(ctx, db, func(c *model.AlertChoice) []any {
 			return []any{&c.Friend, &c.Near, &c.Places, &c.Silent, &c.Battery}
 		}, `SELECT u.public, d.near = 1, d.places = 1, d.silent = 1, d.battery = 1 FROM alert_default d JOIN user u ON u.id = ?2
 			WHERE d.user = ?1 AND NOT EXISTS (SELECT 1 FROM alert_choice WHERE user = ?1 AND friend = ?2)`, int64(o.User), int64(o.Friend))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/internal/domain/visibility"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -119,15 +120,15 @@ func (c *standing) allows(d *delivery, a *storedAlert, now presence.Millis) bool
 		return !c.view.Suspended
 	}
 	switch a.Kind {
-	case presence.SOSAlert, presence.SilentAlert: // they have no position, and their absence would reveal a hide
+	case model.SOSAlert, model.SilentAlert: // they have no position, and their absence would reveal a hide
 		return inContact(c.view, now)
 	case notify.RequestAlert:
 		return c.requested && inContact(asStrangers(c.view), now)
 	case notify.GreetingAlert:
 		return c.allowsGreeting(d.queued, now)
-	case presence.NearAlert:
+	case model.NearAlert:
 		return c.modeSince(d.queued, a.basis, now) != presence.None
-	case presence.PlaceAlert:
+	case model.PlaceAlert:
 		return c.exactSince(d.queued, a.basis, now) && c.keepsCrossing(d.queued, a)
 	}
 	return c.exactSince(d.queued, a.basis, now)
@@ -165,17 +166,17 @@ func (c *standing) modeSince(queued presence.Millis, b basis, now presence.Milli
 	view.Mutual = b.Mutual
 	// The times of lifts come from several clocks, so they count only if the revisions cannot rule them out.
 	if unknown := b.Rev == 0; unknown || b.precedes(c.exactRev) {
-		view.Limits = []presence.Share{endedAt(presence.None, max(c.hideEnded, c.blockEnded)), endedAt(presence.Area, c.areaEnded)}
+		view.Limits = []model.Share{endedAt(presence.None, max(c.hideEnded, c.blockEnded)), endedAt(presence.Area, c.areaEnded)}
 	}
 	return view.ModeOf(queued, now)
 }
 
 // endedAt returns a past restriction in the form of visibility.Pair.Limits. The time 0 stands for none.
-func endedAt(mode presence.Mode, end presence.Millis) presence.Share {
+func endedAt(mode presence.Mode, end presence.Millis) model.Share {
 	if end == 0 {
-		return presence.Share{}
+		return model.Share{}
 	}
-	return presence.Share{Mode: mode, Until: end}
+	return model.Share{Mode: mode, Until: end}
 }
 
 // exactSince continues the rule of witnesses until now.

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,7 +16,7 @@ const countRevocation = "UPDATE counter SET value = value + 1 WHERE name = 'revo
 
 func hexHash(s store.Secret) string { return hex.EncodeToString(s[:]) }
 
-func keyFields(k *presence.DeviceKey) []any {
+func keyFields(k *model.DeviceKey) []any {
 	return []any{&k.User, &k.Public, &k.Device, &k.Browser, &k.Created, &k.LastSeen, &k.Access.Suspended, &k.Access.NotBefore, &k.Access.Lockouts, &k.Access.Spared, &k.Pools}
 }
 
@@ -26,11 +27,11 @@ func selectKeys(where string) string {
 }
 
 // insertKey returns ErrTaken or ErrTooMany without failing the transaction.
-func insertKey(ctx context.Context, tx Tx, k presence.DeviceKey, key store.Secret, existing []presence.DeviceKey) error {
+func insertKey(ctx context.Context, tx Tx, k model.DeviceKey, key store.Secret, existing []model.DeviceKey) error {
 	switch {
-	case slices.ContainsFunc(existing, func(e presence.DeviceKey) bool { return e.Device == k.Device }):
+	case slices.ContainsFunc(existing, func(e model.DeviceKey) bool { return e.Device == k.Device }):
 		return store.ErrTaken
-	case len(existing) >= presence.MaxDeviceKeys:
+	case len(existing) >= model.MaxDeviceKeys:
 		return store.ErrTooMany
 	}
 	_, err := tx.ExecContext(ctx, "INSERT INTO device_key (hash, user, device, browser, created, seen) VALUES (?, ?, ?, ?, ?, ?)",
@@ -39,7 +40,7 @@ func insertKey(ctx context.Context, tx Tx, k presence.DeviceKey, key store.Secre
 }
 
 // AddAppKey implements store.DeviceKeys.
-func (db *DB) AddAppKey(ctx context.Context, user presence.UserID, device presence.DeviceID, key store.Secret, now presence.Millis) error {
+func (db *DB) AddAppKey(ctx context.Context, user presence.UserID, device model.DeviceID, key store.Secret, now presence.Millis) error {
 	return db.update(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
 		if _, err := activeUser(ctx, tx, user); err != nil {
 			return err
@@ -48,7 +49,7 @@ func (db *DB) AddAppKey(ctx context.Context, user presence.UserID, device presen
 		if err != nil {
 			return err
 		}
-		if err := insertKey(ctx, tx, presence.DeviceKey{User: user, Device: device, Created: now}, key, existing); err != nil {
+		if err := insertKey(ctx, tx, model.DeviceKey{User: user, Device: device, Created: now}, key, existing); err != nil {
 			return err
 		}
 		return resetDrops(ctx, tx, user, device)
@@ -56,12 +57,12 @@ func (db *DB) AddAppKey(ctx context.Context, user presence.UserID, device presen
 }
 
 // DeviceKey implements store.DeviceKeys.
-func (db *DB) DeviceKey(ctx context.Context, key store.Secret) (presence.DeviceKey, error) {
+func (db *DB) DeviceKey(ctx context.Context, key store.Secret) (model.DeviceKey, error) {
 	return readRow(ctx, db, keyFields, selectKeys("k.hash = ?"), hexHash(key))
 }
 
 // DeviceKeys implements store.DeviceKeys.
-func (db *DB) DeviceKeys(ctx context.Context, user presence.UserID) ([]presence.DeviceKey, error) {
+func (db *DB) DeviceKeys(ctx context.Context, user presence.UserID) ([]model.DeviceKey, error) {
 	return readRows(ctx, db, keyFields, selectKeys("k.user = ?"), int64(user))
 }
 
@@ -71,7 +72,7 @@ func (db *DB) TouchKey(ctx context.Context, key store.Secret, now presence.Milli
 }
 
 // RevokeKey implements store.DeviceKeys.
-func (db *DB) RevokeKey(ctx context.Context, user presence.UserID, device presence.DeviceID) error {
+func (db *DB) RevokeKey(ctx context.Context, user presence.UserID, device model.DeviceID) error {
 	return db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
 		row := tx.QueryRowContext(ctx, "DELETE FROM device_key WHERE user = ? AND device = ? RETURNING 1", int64(user), string(device))
 		if err := found(row.Scan(new(int))); err != nil {

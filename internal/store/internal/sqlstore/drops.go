@@ -5,12 +5,13 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // AddDrops implements store.DroppedPoints.
-func (db *DB) AddDrops(ctx context.Context, drops map[presence.UserID][]presence.Drop) error {
+func (db *DB) AddDrops(ctx context.Context, drops map[presence.UserID][]model.Drop) error {
 	return writeByUser(ctx, db, Write{Lock: Activity, Unsynced: true}, slices.Collect(maps.Keys(drops)), sameUser, func(ctx context.Context, tx Tx, users []presence.UserID) error {
 		var rows batch
 		for _, user := range users {
@@ -38,13 +39,13 @@ func (db *DB) AddDrops(ctx context.Context, drops map[presence.UserID][]presence
 }
 
 // Drops implements store.DroppedPoints.
-func (db *DB) Drops(ctx context.Context, user presence.UserID) (all []presence.Drop, err error) {
-	return readRows(ctx, db, func(d *presence.Drop) []any {
+func (db *DB) Drops(ctx context.Context, user presence.UserID) (all []model.Drop, err error) {
+	return readRows(ctx, db, func(d *model.Drop) []any {
 		return []any{&d.Device, &d.Count, &d.At, &d.Code, &d.Message}
 	}, "SELECT device, points, latest, code, message FROM dropped WHERE user = ? ORDER BY device", int64(user))
 }
 
-func resetDrops(ctx context.Context, tx Tx, user presence.UserID, device presence.DeviceID) error {
+func resetDrops(ctx context.Context, tx Tx, user presence.UserID, device model.DeviceID) error {
 	_, err := tx.ExecContext(ctx, "DELETE FROM dropped WHERE user = ? AND device = ?", int64(user), string(device))
 	return err
 }

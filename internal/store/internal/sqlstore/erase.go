@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
@@ -97,7 +98,7 @@ func eraseIdentity(ctx context.Context, tx Tx, id presence.UserID, ended []prese
 	}
 	if e.Others, err = ScanRows(ctx, tx, func(r *store.Related) []any { return []any{&r.User, &r.List, &r.GreetingID} },
 		`SELECT asker, ?2, '' FROM request WHERE asked = ?1 AND stranger <> 1 UNION ALL SELECT r.asked, ?3, `+requestRef+` FROM request r WHERE r.asker = ?1
-		UNION ALL SELECT user, ?4, '' FROM blocked WHERE other = ?1 AND stranger = 0`, int64(id), presence.Asked, presence.Asking, presence.Blocked); err != nil {
+		UNION ALL SELECT user, ?4, '' FROM blocked WHERE other = ?1 AND stranger = 0`, int64(id), model.Asked, model.Asking, model.Blocked); err != nil {
 		return e, err
 	}
 	for i := range e.Others {

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -155,7 +156,7 @@ func (db *DB) Told(ctx context.Context, after presence.UserID, limit int) (all [
 		all = nil
 		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
 			var user, friend presence.UserID
-			var session presence.Session
+			var session model.Session
 			err := rows.Scan(&user, &friend, &session)
 			if len(all) == 0 || all[len(all)-1].User != user {
 				all = append(all, store.Near{User: user})

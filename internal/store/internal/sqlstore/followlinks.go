@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/kith-nearby/kith/internal/domain/followlink"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -49,7 +50,7 @@ func (db *DB) Links(ctx context.Context, user presence.UserID, now presence.Mill
 
 // WatchLink admits a viewer, and returns the viewer's stay and the sharer's. With a room, g is a new
 // viewer. Without one, it is the viewer who has g.Token. ErrInvite, ErrNoSeat.
-func (db *DB) WatchLink(ctx context.Context, room presence.RoomID, g store.NewGuest, now presence.Millis) (viewer, sharer presence.Stay, err error) {
+func (db *DB) WatchLink(ctx context.Context, room presence.RoomID, g store.NewGuest, now presence.Millis) (viewer, sharer model.Stay, err error) {
 	where, arg := "public = ?1", any(string(room))
 	if room == "" {
 		where, arg = visitedBy, g.Token[:]
@@ -77,8 +78,8 @@ func (db *DB) WatchLink(ctx context.Context, room presence.RoomID, g store.NewGu
 
 // endLinks deletes all follow links of a user.
 func endLinks(ctx context.Context, tx Tx, user presence.UserID) error {
-	var keys []presence.RoomKey
-	if err := readAll(ctx, tx, collect(&keys, func(key *presence.RoomKey) []any { return []any{key} },
+	var keys []model.RoomKey
+	if err := readAll(ctx, tx, collect(&keys, func(key *model.RoomKey) []any { return []any{key} },
 		"SELECT id FROM room r WHERE owner = ? AND "+isLink, int64(user))); err != nil {
 		return err
 	}

@@ -8,13 +8,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // friend is an entry of a user's friend list: both rows of one friendship.
 type friend struct {
-	presence.Friendship
+	model.Friendship
 	began        uint64
 	mine, theirs shareRevs
 	seen, since  presence.Millis // of the friend's row; see turn
@@ -39,7 +40,7 @@ const (
 			CASE WHEN f.began IS NOT NULL OR t.seen <> 0 OR ` + hasShares + ` THEN concat_ws(' ', ` + shareColumns + `,
 				coalesce(f.began, f.rev), f.area_rev, f.exact_rev, t.area_rev, t.exact_rev, t.seen) END, t.since), ','), '')
 		FROM friendship f JOIN friendship t ON t.user = f.friend AND t.friend = ?1 JOIN user u ON u.id = f.friend WHERE f.user = ?1)`
-	// joinedFriendships has only the fields of presence.Friendship.
+	// joinedFriendships has only the fields of model.Friendship.
 	joinedFriendships = `(SELECT coalesce(string_agg(concat_ws(' ', u.public, f.friend, f.rev,
 			CASE WHEN ` + hasShares + ` THEN concat_ws(' ', ` + shareColumns + `) END), ','), '')
 		FROM friendship f JOIN user u ON u.id = f.friend WHERE f.user = ?1)`
@@ -104,11 +105,11 @@ func parseFriends(list string, keep func(presence.UserID) bool) (all []friend, e
 }
 
 // parseFriendships is parseFriends for a login. It also passes the whole entries to each.
-func parseFriendships(list string, each func(*friend)) ([]presence.Friendship, error) {
+func parseFriendships(list string, each func(*friend)) ([]model.Friendship, error) {
 	if list == "" {
 		return nil, nil
 	}
-	all := make([]presence.Friendship, 0, strings.Count(list, ",")+1)
+	all := make([]model.Friendship, 0, strings.Count(list, ",")+1)
 	if err := scanFriends(list, func(f *friend) {
 		all = append(all, f.Friendship)
 		each(f)
@@ -116,7 +117,7 @@ func parseFriendships(list string, each func(*friend)) ([]presence.Friendship, e
 		return nil, err
 	}
 	if !ascending(len(all), func(i int) presence.UserID { return all[i].Friend }) {
-		slices.SortFunc(all, func(a, b presence.Friendship) int { return cmp.Compare(a.Friend, b.Friend) })
+		slices.SortFunc(all, func(a, b model.Friendship) int { return cmp.Compare(a.Friend, b.Friend) })
 	}
 	return all, nil
 }
@@ -149,7 +150,7 @@ func scanFriends(list string, each func(*friend)) error {
 		if n == 1 && public == "" { // see ownFriendships
 			n, v[0], v[1] = 2, v[0]&(1<<27-1), v[0]>>27
 		}
-		f = friend{Friendship: presence.Friendship{Public: presence.PublicID(public), Friend: presence.UserID(v[0]), Rev: uint64(v[1])}, began: uint64(v[1])}
+		f = friend{Friendship: model.Friendship{Public: presence.PublicID(public), Friend: presence.UserID(v[0]), Rev: uint64(v[1])}, began: uint64(v[1])}
 		switch n {
 		case 2, 3:
 			f.since = presence.Millis(v[2])
@@ -158,8 +159,8 @@ func scanFriends(list string, each func(*friend)) error {
 			f.mine, f.theirs = shareRevs{uint64(v[9]), uint64(v[10])}, shareRevs{uint64(v[11]), uint64(v[12])}
 			fallthrough
 		case 8:
-			f.Mine = presence.Share{Mode: presence.Mode(v[2]), Until: presence.Millis(v[3]), Then: presence.Mode(v[4])}
-			f.Theirs = presence.Share{Mode: presence.Mode(v[5]), Until: presence.Millis(v[6]), Then: presence.Mode(v[7])}
+			f.Mine = model.Share{Mode: presence.Mode(v[2]), Until: presence.Millis(v[3]), Then: presence.Mode(v[4])}
+			f.Theirs = model.Share{Mode: presence.Mode(v[5]), Until: presence.Millis(v[6]), Then: presence.Mode(v[7])}
 		default:
 			return errFriendList
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,23 +16,23 @@ const selectFriendships = `SELECT f.friend, u.public, f.mode, f.until, f.then_mo
 	FROM friendship f JOIN user u ON u.id = f.friend WHERE `
 
 // friendshipFields returns the destinations for selectFriendship.
-func friendshipFields(f *presence.Friendship) []any {
+func friendshipFields(f *model.Friendship) []any {
 	return []any{&f.Friend, &f.Public, &f.Mine.Mode, &f.Mine.Until, &f.Mine.Then, &f.Theirs.Mode, &f.Theirs.Until, &f.Theirs.Then, &f.Rev}
 }
 
-func oneFriendship(ctx context.Context, q Queryer, id, friend presence.UserID) (f presence.Friendship, err error) {
+func oneFriendship(ctx context.Context, q Queryer, id, friend presence.UserID) (f model.Friendship, err error) {
 	err = q.QueryRowContext(ctx, selectFriendship, int64(id), int64(friend)).Scan(friendshipFields(&f)...)
 	return f, found(err)
 }
 
 // Friend implements store.Friendships.
-func (db *DB) Friend(ctx context.Context, id, friend presence.UserID) (f presence.Friendship, err error) {
+func (db *DB) Friend(ctx context.Context, id, friend presence.UserID) (f model.Friendship, err error) {
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
 		f, err = oneFriendship(ctx, tx, id, friend)
 		if !errors.Is(err, store.ErrNotFound) {
 			return err
 		}
-		f = presence.Friendship{Friend: friend}
+		f = model.Friendship{Friend: friend}
 		if f.Rev, err = lastRev(ctx, tx); err != nil {
 			return err
 		}
@@ -41,18 +42,18 @@ func (db *DB) Friend(ctx context.Context, id, friend presence.UserID) (f presenc
 }
 
 // SetShare implements store.Friendships.
-func (db *DB) SetShare(ctx context.Context, id, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (presence.Friendship, error) {
+func (db *DB) SetShare(ctx context.Context, id, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (model.Friendship, error) {
 	ctx, update := chooseShare(ctx, id, friend, mode, until, then)
 	f, _, err := db.updateShare(ctx, id, friend, update)
 	return f, err
 }
 
 // ExpireShare implements store.ShareExpiry.
-func (db *DB) ExpireShare(ctx context.Context, id, friend presence.UserID, now presence.Millis) (presence.Friendship, bool, error) {
+func (db *DB) ExpireShare(ctx context.Context, id, friend presence.UserID, now presence.Millis) (model.Friendship, bool, error) {
 	return db.updateShare(ctx, id, friend, expireAt(now))
 }
 
-func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, update shareUpdate) (f presence.Friendship, changed bool, err error) {
+func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, update shareUpdate) (f model.Friendship, changed bool, err error) {
 	read := Statement{selectFriendship, []any{int64(id), int64(friend)}, friendshipFields(&f)}
 	var is newShare
 	err = db.submit(ctx, &member{scope: ofUsers(id, friend), reads: []Statement{read}, do: func(ctx context.Context, tx *loggedTx) (err error) {
@@ -72,13 +73,13 @@ func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, updat
 		return withdrawal{user: id, viewer: friend, rev: f.Rev, forGood: is.lifts(was)}.apply(ctx, tx)
 	}})
 	if err = cmp.Or(err, is.refusal); err != nil {
-		return presence.Friendship{}, false, err
+		return model.Friendship{}, false, err
 	}
 	return f, changed, nil
 }
 
 // putShare stores how id shares in the friendship f, and updates f.
-func (l *loggedTx) putShare(id presence.UserID, f *presence.Friendship, is newShare) {
+func (l *loggedTx) putShare(id presence.UserID, f *model.Friendship, is newShare) {
 	turn(l, id, f.Friend, f.Mine.Mode, is.Mode)
 	f.Mine, f.Rev = is.Share, l.nextRev()
 	if is.interrupted {
@@ -89,8 +90,8 @@ func (l *loggedTx) putShare(id presence.UserID, f *presence.Friendship, is newSh
 }
 
 // putFriendship creates or updates both directions of a friendship of id. began is when a new one begins.
-func (l *loggedTx) putFriendship(id presence.UserID, f *presence.Friendship, began presence.Millis) {
-	put := func(user, friend presence.UserID, mine, theirs presence.Share) {
+func (l *loggedTx) putFriendship(id presence.UserID, f *model.Friendship, began presence.Millis) {
+	put := func(user, friend presence.UserID, mine, theirs model.Share) {
 		l.friendships.add(int64(user), int64(friend), int(mine.Mode), int64(mine.Until), int(mine.Then), int(theirs.Mode), int64(theirs.Until), int(theirs.Then), f.Rev, int64(began))
 	}
 	put(id, f.Friend, f.Mine, f.Theirs)
@@ -98,7 +99,7 @@ func (l *loggedTx) putFriendship(id presence.UserID, f *presence.Friendship, beg
 }
 
 // keep stores how user shared with a former friend, unless that was the default (S7).
-func (l *loggedTx) keep(user, friend presence.UserID, s presence.Share) {
+func (l *loggedTx) keep(user, friend presence.UserID, s model.Share) {
 	if s.Mode != presence.Exact || s.Until != 0 {
 		l.kept.add(int64(user), int64(friend), int(s.Mode), int64(s.Until), int(s.Then))
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/internal/domain/revision"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,23 +21,23 @@ const selectGeofences = "SELECT id, name, lat, lng, radius, CASE WHEN side = 2 T
 const storedShares = "shares + shares_high * 4294967296"
 
 // sharesColumns returns the columns shares and shares_high of an observation.
-func sharesColumns(o *presence.Observation) (low, high int64) {
+func sharesColumns(o *model.Observation) (low, high int64) {
 	return splitRev(revision.Full(uint32(o.Shares), cmp.Or(o.AsOf, uint64(o.Shares))))
 }
 
 func splitRev(rev uint64) (low, high int64) { return int64(uint32(rev)), int64(rev >> 32) }
 
-func geofenceFields(p *presence.OwnPlace) []any {
+func geofenceFields(p *model.OwnPlace) []any {
 	return []any{&p.ID, &p.Name, &p.At.Lat, &p.At.Lng, &p.Radius, &p.Since}
 }
 
 // Geofences implements store.Geofences.
-func (db *DB) Geofences(ctx context.Context, user presence.UserID) ([]presence.OwnPlace, error) {
+func (db *DB) Geofences(ctx context.Context, user presence.UserID) ([]model.OwnPlace, error) {
 	return lookUp(ctx, db, geofenceFields, selectGeofences+" ORDER BY id", int64(user))
 }
 
 // PutGeofence implements store.Geofences.
-func (db *DB) PutGeofence(ctx context.Context, user presence.UserID, g presence.Geofence, start *presence.Fence, now presence.Millis) (p presence.OwnPlace, created bool, err error) {
+func (db *DB) PutGeofence(ctx context.Context, user presence.UserID, g model.Geofence, start *model.Fence, now presence.Millis) (p model.OwnPlace, created bool, err error) {
 	err = db.change(ctx, ofUsers(user), func(ctx context.Context, tx Tx) (err error) {
 		p, created, err = putGeofence(ctx, tx, user, g, start, now)
 		return err
@@ -44,14 +45,14 @@ func (db *DB) PutGeofence(ctx context.Context, user presence.UserID, g presence.
 	return p, created, err
 }
 
-func putGeofence(ctx context.Context, tx Tx, user presence.UserID, g presence.Geofence, start *presence.Fence, now presence.Millis) (p presence.OwnPlace, created bool, err error) {
+func putGeofence(ctx context.Context, tx Tx, user presence.UserID, g model.Geofence, start *model.Fence, now presence.Millis) (p model.OwnPlace, created bool, err error) {
 	id, others := int64(user), 0
 	if err := tx.QueryRowContext(ctx, "SELECT (SELECT count(*) FROM geofence WHERE user = ?1) FROM user WHERE id = ?1", id).Scan(&others); err != nil {
 		return p, false, found(err)
 	}
 	err = found(tx.QueryRowContext(ctx, selectGeofences+" AND id = ?2", id, string(g.ID)).Scan(geofenceFields(&p)...))
 	switch created = errors.Is(err, store.ErrNotFound); {
-	case created && others >= presence.MaxGeofences:
+	case created && others >= model.MaxGeofences:
 		return p, false, store.ErrTooMany
 	case created:
 	case err != nil:
@@ -65,7 +66,7 @@ func putGeofence(ctx context.Context, tx Tx, user presence.UserID, g presence.Ge
 			return p, false, err
 		}
 	}
-	if p = (presence.OwnPlace{Geofence: g}); start.Side == presence.Inside {
+	if p = (model.OwnPlace{Geofence: g}); start.Side == model.Inside {
 		p.Since = start.TS
 	}
 	rev, err := changeWatchlist(ctx, tx, user)
@@ -82,7 +83,7 @@ func putGeofence(ctx context.Context, tx Tx, user presence.UserID, g presence.Ge
 	return p, created, err
 }
 
-func deleteGeofence(ctx context.Context, tx Tx, user presence.UserID, id presence.PlaceID) error {
+func deleteGeofence(ctx context.Context, tx Tx, user presence.UserID, id model.PlaceID) error {
 	if err := tx.QueryRowContext(ctx, "DELETE FROM geofence WHERE user = ? AND id = ? RETURNING 1", int64(user), string(id)).Scan(new(int)); err != nil {
 		return found(err)
 	}
@@ -98,7 +99,7 @@ func deleteGeofence(ctx context.Context, tx Tx, user presence.UserID, id presenc
 }
 
 // DeleteGeofence implements store.Geofences.
-func (db *DB) DeleteGeofence(ctx context.Context, user presence.UserID, id presence.PlaceID) error {
+func (db *DB) DeleteGeofence(ctx context.Context, user presence.UserID, id model.PlaceID) error {
 	return db.change(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
 		err := deleteGeofence(ctx, tx, user, id)
 		if err == nil {
@@ -118,15 +119,15 @@ type crossing struct {
 // moveSides stores on which side of their places users are, in one round trip, and returns a
 // crossing for each observation. One to the stored side is a repeat, unless the user has been
 // on the other side since: then the crossing between them was lost with its node.
-func (tx *alertTx) moveSides(all []*presence.Observation) ([]crossing, error) {
+func (tx *alertTx) moveSides(all []*model.Observation) ([]crossing, error) {
 	crossings := make([]crossing, len(all))
 	for i, o := range all {
-		if o.Kind != presence.PlaceAlert {
+		if o.Kind != model.PlaceAlert {
 			continue
 		}
-		c, side, user, place := &crossings[i], presence.Outside, int64(o.User), string(o.Place)
+		c, side, user, place := &crossings[i], model.Outside, int64(o.User), string(o.Place)
 		if o.On {
-			side = presence.Inside
+			side = model.Inside
 		}
 		low, high := sharesColumns(o)
 		if withdraws := o.Stays && o.Quiet; withdraws {
@@ -154,7 +155,7 @@ func (tx *alertTx) moveSides(all []*presence.Observation) ([]crossing, error) {
 }
 
 // announce records an arrival or a departure for the user's friends, and tells them.
-func (tx *alertTx) announce(o *presence.Observation, c *crossing) error {
+func (tx *alertTx) announce(o *model.Observation, c *crossing) error {
 	if !c.happened || o.Quiet {
 		return nil
 	}
@@ -162,7 +163,7 @@ func (tx *alertTx) announce(o *presence.Observation, c *crossing) error {
 	if err := tx.completeAudience(a, o); err != nil {
 		return err
 	}
-	alert := &presence.Alert{Kind: presence.PlaceAlert, User: a.public, On: o.On, TS: o.TS, Place: o.Place, Name: c.name}
+	alert := &model.Alert{Kind: model.PlaceAlert, User: a.public, On: o.On, TS: o.TS, Place: o.Place, Name: c.name}
 	to := tx.witnesses(a, o)
 	tx.replaceCrossing(o, a, to)
 	if tx.KeepArrivals {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -60,7 +61,7 @@ func greetedEitherWay(a, b string) string {
 		OR coalesce((SELECT state FROM greeting WHERE asker = %[2]s AND asked = %[1]s), 0) = 1)`, a, b)
 }
 
-// modeAt is presence.Share.At for the time ?3.
+// modeAt is model.Share.At for the time ?3.
 const modeAt = "CASE WHEN until <> 0 AND until <= ?3 THEN then_mode ELSE mode END"
 
 // SendGreeting implements store.Greetings. It lists the greeting for the sender, delivered or not.
@@ -72,7 +73,7 @@ func (db *DB) SendGreeting(ctx context.Context, e store.Encounter, o greeting.Op
 	var counted, closed bool
 	p, handle := pairOf(e), handleOf(e.ID)
 	o.Text = CleanText(o.Text)
-	p.greeting = &presence.Greeting{Name: CleanText(o.Own.Name), Text: o.Text}
+	p.greeting = &model.Greeting{Name: CleanText(o.Own.Name), Text: o.Text}
 	c := strangerChoice(ctx, e.User, handle, false)
 	m := p.member(db, store.Greet, new(store.Outcome))
 	m.reads = append(m.reads, Statement{selectGreetable, p.ids(int64(e.Now), handle, presence.None), []any{&used, &counted, &closed}})
@@ -208,10 +209,10 @@ func (p *pair) closeAttributed() error {
 }
 
 // Greeted implements store.Greetings. A greeting through a node of release 0.5 has only a request.
-func (db *DB) Greeted(ctx context.Context, id presence.UserID, from presence.PublicID) (presence.UserID, presence.Greeting, error) {
+func (db *DB) Greeted(ctx context.Context, id presence.UserID, from presence.PublicID) (presence.UserID, model.Greeting, error) {
 	type received struct {
 		from presence.UserID
-		presence.Greeting
+		model.Greeting
 	}
 	r, err := lookUpOne(ctx, db, func(r *received) []any { return []any{&r.from, &r.Name, &r.Text} },
 		`SELECT u.id, coalesce(g.name, ''), coalesce(g.text, '') FROM user u LEFT JOIN greeting g ON g.asker = u.id AND g.asked = ?1

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -41,7 +42,7 @@ var selectIntroductions = `SELECT u.public, u.name, u.color, (SELECT public FROM
 // is told of it only while they are friends, since the introducer may have blocked the recipient.
 const requestVia = `coalesce((SELECT v.public FROM friendship f JOIN user v ON v.id = f.friend WHERE r.via <> 0 AND f.user = r.asked AND f.friend = r.via), '')`
 
-func introducedFields(p *presence.Person) []any {
+func introducedFields(p *model.Person) []any {
 	return []any{&p.User, &p.Card.Name, &p.Card.Color, &p.Via}
 }
 
@@ -69,13 +70,13 @@ func (db *DB) Introduce(ctx context.Context, via, user presence.UserID, others [
 }
 
 // Introductions lists the friend requests that user is offered, newest first.
-func (db *DB) Introductions(ctx context.Context, user presence.UserID, now presence.Millis) ([]presence.Person, error) {
+func (db *DB) Introductions(ctx context.Context, user presence.UserID, now presence.Millis) ([]model.Person, error) {
 	return lookUp(ctx, db, introducedFields, selectIntroductions+" AND i.user = ?1 ORDER BY i.expires DESC, u.public LIMIT ?3",
 		int64(user), int64(now), introductionsListed)
 }
 
 // InviteIntroductions is Introductions for those that belong to an unused invite.
-func (db *DB) InviteIntroductions(ctx context.Context, invite store.Secret, now presence.Millis) ([]presence.Person, error) {
+func (db *DB) InviteIntroductions(ctx context.Context, invite store.Secret, now presence.Millis) ([]model.Person, error) {
 	return lookUp(ctx, db, introducedFields, selectIntroductions+` AND i.invited = 1
 		AND i.user = (SELECT user FROM sign_in WHERE hash = ?1) AND i.via = (SELECT inviter FROM sign_in WHERE hash = ?1) ORDER BY u.name, u.public`,
 		hexHash(invite), int64(now))
@@ -129,7 +130,7 @@ func (l *loggedTx) withdrawIntroduced(ctx context.Context, user presence.UserID,
 	var users []presence.UserID
 	for _, c := range all {
 		users = append(users, c.A.ID, c.B.ID)
-		c.Op, c.Outcome = store.Remove, store.Outcome{Was: presence.Asked, Is: presence.Unrelated, BackWas: presence.Asking, BackIs: presence.Unrelated}
+		c.Op, c.Outcome = store.Remove, store.Outcome{Was: model.Asked, Is: model.Unrelated, BackWas: model.Asking, BackIs: model.Unrelated}
 		l.later("DELETE FROM request WHERE asker = ? AND asked = ?", int64(c.A.ID), int64(c.B.ID))
 		logChange(l, store.Change{Pair: &c})
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -16,7 +17,7 @@ import (
 
 // Invitees returns the invitees of a peer, in the order of their entry.
 // Errors: store.ErrNotFound, and store.ErrForbidden unless by is the owner or the operator.
-func (db *DB) Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) (all []presence.Stay, err error) {
+func (db *DB) Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) (all []model.Stay, err error) {
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
 		r := roomTx{ctx: ctx, tx: tx}
 		if err := r.load("public = ?1", string(id), now); err != nil {
@@ -34,7 +35,7 @@ func (db *DB) Invitees(ctx context.Context, id presence.RoomID, by presence.User
 // throughInviter selects the rows, m, of the peers of room ?1 who depend on the inviter ?2.
 const throughInviter = "m.former = ?2 AND m.room + 0 = ?1 AND m.bypassed = 0"
 
-func (r *roomTx) invitees(who presence.PublicID) ([]presence.Stay, error) {
+func (r *roomTx) invitees(who presence.PublicID) ([]model.Stay, error) {
 	all, err := ScanRows(r.ctx, r.tx, stayFields,
 		selectStay+"s.room = ?1 AND s.user <> ?3 AND s.user IN (SELECT m.peer FROM stay_inviter m WHERE "+throughInviter+") ORDER BY s.since",
 		r.key(), former(who), int64(r.room.Owner))
@@ -53,7 +54,7 @@ type inviteLink struct{ peer, inviter presence.UserID }
 
 // withoutSpared drops the candidates whose chain leads through somebody who stays. Candidates who
 // have only invited each other remain.
-func withoutSpared(candidates []presence.Stay, links []inviteLink) []presence.Stay {
+func withoutSpared(candidates []model.Stay, links []inviteLink) []model.Stay {
 	leaves := make(map[presence.UserID]bool, len(candidates))
 	for i := range candidates {
 		leaves[candidates[i].User] = true
@@ -66,7 +67,7 @@ func withoutSpared(candidates []presence.Stay, links []inviteLink) []presence.St
 			}
 		}
 	}
-	return slices.DeleteFunc(candidates, func(s presence.Stay) bool { return !leaves[s.User] })
+	return slices.DeleteFunc(candidates, func(s model.Stay) bool { return !leaves[s.User] })
 }
 
 // noteFurtherInvite follows a join with an invite by somebody who is in the room already. If the

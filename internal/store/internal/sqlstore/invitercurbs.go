@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kith-nearby/kith/internal/domain/visibility"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -91,8 +92,8 @@ const invitedInRoomOfPair = `(SELECT count(*) FROM stay s WHERE s.user = ?1
 	AND (SELECT count(*) FROM stay_inviter WHERE peer IN (?1, ?2) AND room + 0 = s.room) > 0) > 0`
 
 // sharesByPair groups curbs by their giver and taker.
-func sharesByPair(curbs []presence.Curb) map[[2]presence.UserID][]presence.Share {
-	all := map[[2]presence.UserID][]presence.Share{}
+func sharesByPair(curbs []model.Curb) map[[2]presence.UserID][]model.Share {
+	all := map[[2]presence.UserID][]model.Share{}
 	for _, c := range curbs {
 		pair := [2]presence.UserID{c.From, c.To}
 		all[pair] = append(all[pair], c.Share)
@@ -103,7 +104,7 @@ func sharesByPair(curbs []presence.Curb) map[[2]presence.UserID][]presence.Share
 // inherit applies the shares that a viewer inherits to the stored position, after all other curbs.
 // It uses the position's own time: the user's actor knows nothing of restrictions of erased users,
 // so it may store a position from their time after their end.
-func (m *memberRow) inherit(viewer presence.UserID, shares []presence.Share, now presence.Millis) {
+func (m *memberRow) inherit(viewer presence.UserID, shares []model.Share, now presence.Millis) {
 	for _, share := range shares {
 		m.Curbs[viewer] = visibility.Tightest(m.Curbs[viewer], m.allowed(share, now))
 	}

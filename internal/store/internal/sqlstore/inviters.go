@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -81,7 +82,7 @@ func (r *roomTx) forgetInviters(peer presence.UserID) error {
 // barLifts keeps the ended restrictions of u, who is about to be erased, for the peers whom u has
 // invited. It must follow bar.
 func barLifts(ctx context.Context, tx Tx, u store.User) error {
-	lifts, err := ScanRows(ctx, tx, func(c *presence.Curb) []any { return []any{&c.From, &c.Share.Mode, &c.Share.Until, &c.Share.Then} },
+	lifts, err := ScanRows(ctx, tx, func(c *model.Curb) []any { return []any{&c.From, &c.Share.Mode, &c.Share.Until, &c.Share.Then} },
 		"SELECT user, "+liftShare+" FROM choice WHERE other = ?1 AND "+isOwnLift+" AND EXISTS (SELECT 1 FROM stay_inviter WHERE inviter = ?1)", int64(u.ID))
 	if err != nil {
 		return err
@@ -97,7 +98,7 @@ func barLifts(ctx context.Context, tx Tx, u store.User) error {
 // barLiftedBlock keeps the end of user's block of an erased stranger, if that stranger has invited anybody.
 func (l *loggedTx) barLiftedBlock(user presence.UserID, erased []byte, now presence.Millis) {
 	for _, statement := range barredLift {
-		l.later(statement, barredLiftArgs(user, erased, presence.Share{Mode: presence.None, Until: now})...)
+		l.later(statement, barredLiftArgs(user, erased, model.Share{Mode: presence.None, Until: now})...)
 	}
 	logChange(l, store.Change{Blockers: []presence.UserID{user}}) // the user's rooms read their curbs again
 }
@@ -113,6 +114,6 @@ var barredLift = []string{
 
 const hasInvited = "EXISTS (SELECT 1 FROM stay_inviter WHERE former = ?2)"
 
-func barredLiftArgs(user presence.UserID, erased []byte, ended presence.Share) []any {
+func barredLiftArgs(user presence.UserID, erased []byte, ended model.Share) []any {
 	return []any{int64(user), erased, int64(ended.Mode), int64(ended.Until)}
 }

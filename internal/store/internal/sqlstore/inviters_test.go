@@ -12,6 +12,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/visibility"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,14 +21,14 @@ type invitingStore interface {
 	cleanedStore
 	store.KeptRooms
 	store.Greetings
-	SomeRoomMembers(ctx context.Context, key presence.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]presence.RoomMember, error)
+	SomeRoomMembers(ctx context.Context, key model.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]model.RoomMember, error)
 }
 
 // invitedRoom is a private room with keep. olga owns it, and the operator has invited kim and max.
 type invitedRoom struct {
 	*cleanup
 	store          invitingStore
-	key            presence.RoomKey
+	key            model.RoomKey
 	olga, kim, max presence.UserID
 	now            presence.Millis
 }
@@ -87,7 +88,7 @@ func (r *invitedRoom) do(op store.Op, a, b presence.UserID) {
 
 // live returns what a viewer may see of a position of kim. The readings of both must agree.
 func (r *invitedRoom) live(viewer presence.UserID, taken presence.Millis) presence.Mode {
-	var limits [2][]presence.Share
+	var limits [2][]model.Share
 	for i, reader := range []presence.UserID{r.kim, viewer} {
 		curbs, err := r.db.Curbs(r.t.Context(), r.key, reader)
 		r.ok(err)
@@ -106,14 +107,14 @@ func (r *invitedRoom) save(taken presence.Millis) {
 	_, stay, err := r.db.Join(r.t.Context(), "r", r.kim, nil, r.now)
 	r.ok(err)
 	at := &presence.Position{At: geo.Point{Lat: 1, Lng: 2}, TS: taken}
-	r.ok(r.store.SaveRoomPositions(r.t.Context(), []*presence.KeptPosition{{Room: r.key, User: r.kim, Rev: stay.Visit, Taken: r.now, Exact: at}}))
+	r.ok(r.store.SaveRoomPositions(r.t.Context(), []*model.KeptPosition{{Room: r.key, User: r.kim, Rev: stay.Visit, Taken: r.now, Exact: at}}))
 }
 
 // kept returns what a viewer may see of the stored position. If that is less, the viewer's entry must find it too.
 func (r *invitedRoom) kept(viewer presence.UserID) presence.Mode {
-	mode := func(all []presence.RoomMember, err error) presence.Mode {
+	mode := func(all []model.RoomMember, err error) presence.Mode {
 		r.ok(err)
-		if i := slices.IndexFunc(all, func(m presence.RoomMember) bool { return m.User == r.kim }); i >= 0 {
+		if i := slices.IndexFunc(all, func(m model.RoomMember) bool { return m.User == r.kim }); i >= 0 {
 			require.NotNil(r.t, all[i].Exact)
 			return all[i].Curbs[viewer]
 		}
@@ -334,7 +335,7 @@ func TestInviters_FollowTheStaysOfAnEarlierRelease(t *testing.T) {
 		r.exec(fmt.Sprintf(`DELETE FROM stay WHERE "user" = %d`, uint64(ben)))
 		curbs, err := r.db.Curbs(t.Context(), r.key, r.kim)
 		r.ok(err)
-		require.False(t, slices.ContainsFunc(curbs, func(c presence.Curb) bool { return c.To == ben }))
+		require.False(t, slices.ContainsFunc(curbs, func(c model.Curb) bool { return c.To == ben }))
 		r.sees(presence.Exact, r.join("ben", r.invite(r.olga)))
 
 		cyd := r.user("cyd")

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -39,7 +40,7 @@ func (db *DB) Invite(ctx context.Context, id presence.RoomID, by presence.UserID
 		if err != nil {
 			return err
 		}
-		if n >= presence.MaxInvites {
+		if n >= model.MaxInvites {
 			return store.ErrFull
 		}
 		until, uses := i.Until, max(i.Uses, 0)
@@ -88,7 +89,7 @@ func (r *roomTx) use(secret store.Secret, now presence.Millis) (as presence.Role
 }
 
 // GuestComes implements store.Invites.
-func (db *DB) GuestComes(ctx context.Context, g store.NewGuest, now presence.Millis) (s presence.Stay, err error) {
+func (db *DB) GuestComes(ctx context.Context, g store.NewGuest, now presence.Millis) (s model.Stay, err error) {
 	err = db.inRoom(ctx, ofUsers(), invitedTo, g.Invite[:], now, func(r *roomTx) error {
 		_, inviters, err := r.use(g.Invite, now)
 		if err != nil {
@@ -106,7 +107,7 @@ func (db *DB) GuestComes(ctx context.Context, g store.NewGuest, now presence.Mil
 }
 
 // addGuest creates a guest, who is present.
-func (r *roomTx) addGuest(g store.NewGuest) (s presence.Stay, err error) {
+func (r *roomTx) addGuest(g store.NewGuest) (s model.Stay, err error) {
 	if err := r.forgetGuests(); err != nil {
 		return s, err
 	}
@@ -123,10 +124,10 @@ func (r *roomTx) addGuest(g store.NewGuest) (s presence.Stay, err error) {
 }
 
 // readmitGuest begins a visit of the guest with a token.
-func (r *roomTx) readmitGuest(token store.Secret) (presence.Stay, error) {
+func (r *roomTx) readmitGuest(token store.Secret) (model.Stay, error) {
 	var number int64
 	if err := r.tx.QueryRowContext(r.ctx, "SELECT id FROM guest WHERE token = ?", token[:]).Scan(&number); err != nil {
-		return presence.Stay{}, found(err)
+		return model.Stay{}, found(err)
 	}
 	return r.come(presence.FirstGuest + presence.UserID(number))
 }
@@ -145,7 +146,7 @@ func (r *roomTx) forgetGuests() error {
 }
 
 // GuestReturns implements store.Invites.
-func (db *DB) GuestReturns(ctx context.Context, token store.Secret, now presence.Millis) (s presence.Stay, err error) {
+func (db *DB) GuestReturns(ctx context.Context, token store.Secret, now presence.Millis) (s model.Stay, err error) {
 	err = db.inRoom(ctx, ofUsers(), visitedBy, token[:], now, func(r *roomTx) error {
 		s, err = r.readmitGuest(token)
 		return err

@@ -5,12 +5,13 @@ import (
 	"database/sql"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Kick implements store.Stays.
-func (db *DB) Kick(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) (was presence.Stay, err error) {
+func (db *DB) Kick(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) (was model.Stay, err error) {
 	err = db.inRoom(ctx, ofUsers(), "public = ?1", string(id), now, func(r *roomTx) error {
 		if err := r.owned(by); err != nil {
 			return err
@@ -22,8 +23,8 @@ func (db *DB) Kick(ctx context.Context, id presence.RoomID, by presence.UserID, 
 }
 
 // kick bans somebody who belongs to the room or has left it, and removes their invitees.
-func (r *roomTx) kick(who presence.PublicID, now presence.Millis) (presence.Stay, error) {
-	var was presence.Stay
+func (r *roomTx) kick(who presence.PublicID, now presence.Millis) (model.Stay, error) {
+	var was model.Stay
 	err := r.tx.QueryRowContext(r.ctx, selectStay+"s.room = ?1 AND (u.public = ?2 OR g.public = ?2)", r.key(), string(who)).Scan(stayFields(&was)...)
 	if errors.Is(err, sql.ErrNoRows) {
 		was, err = r.formerStay(who)
@@ -74,7 +75,7 @@ func (r *roomTx) removeInvitees(who presence.PublicID, now presence.Millis) erro
 }
 
 // expel ends a stay against the peer's will.
-func (r *roomTx) expel(was *presence.Stay, now presence.Millis) error {
+func (r *roomTx) expel(was *model.Stay, now presence.Millis) error {
 	r.liftPosition(was, now)
 	logChange(r.tx, store.Change{Departure: &store.Departure{Room: was.Room, User: was.User, Visit: was.Visit, Kicked: true}})
 	return r.takeOut(was.User, now)
@@ -83,8 +84,8 @@ func (r *roomTx) expel(was *presence.Stay, now presence.Millis) error {
 // formerStay returns a Stay without a visit for somebody who has left the room, or ErrNotFound.
 // Joining and leaving are recorded as choices for as long as a room can last. Guests leave no
 // record, so every guest's id counts.
-func (r *roomTx) formerStay(who presence.PublicID) (presence.Stay, error) {
-	s, c := presence.Stay{Room: r.room.Key, ID: r.room.ID, Public: who}, choice{topic: stayTopic, room: r.room.ID}
+func (r *roomTx) formerStay(who presence.PublicID) (model.Stay, error) {
+	s, c := model.Stay{Room: r.room.Key, ID: r.room.ID, Public: who}, choice{topic: stayTopic, room: r.room.ID}
 	err := r.tx.QueryRowContext(r.ctx, `SELECT id FROM user u WHERE public = ?2 AND (
 		EXISTS (SELECT 1 FROM room_message WHERE room = ?1 AND public = ?2)
 		OR EXISTS (SELECT 1 FROM choice WHERE user = u.id AND subject = ?3 AND made >= ?4)

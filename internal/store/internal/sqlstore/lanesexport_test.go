@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -25,7 +26,7 @@ func (db *DB) HoldCommands() (queued func() int, release func()) {
 func (db *DB) RenameAndFail(ctx context.Context, id presence.UserID, inWave, sent bool, failure error) error {
 	const rename = "UPDATE user SET name = 'renamed' WHERE id = ?"
 	m := &member{scope: ofUsers(id), do: func(ctx context.Context, tx *loggedTx) (err error) {
-		tx.keep(id, id, presence.Share{Mode: presence.None})
+		tx.keep(id, id, model.Share{Mode: presence.None})
 		if tx.later(rename, int64(id)); sent {
 			_, err = tx.ExecContext(ctx, rename, int64(id))
 		}

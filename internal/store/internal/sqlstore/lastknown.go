@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/visibility"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -60,7 +61,7 @@ func decodeFix(text string, user presence.PublicID) *presence.Position {
 const knownBatch = 64 // users per transaction
 
 // SaveLastKnown implements store.LastKnown.
-func (db *DB) SaveLastKnown(ctx context.Context, updates []*presence.LastKnown) error {
+func (db *DB) SaveLastKnown(ctx context.Context, updates []*model.LastKnown) error {
 	for some := range slices.Chunk(updates, knownBatch) {
 		if err := db.saveLastKnown(ctx, some); err != nil {
 			return err
@@ -69,7 +70,7 @@ func (db *DB) SaveLastKnown(ctx context.Context, updates []*presence.LastKnown) 
 	return nil
 }
 
-func (db *DB) saveLastKnown(ctx context.Context, updates []*presence.LastKnown) error {
+func (db *DB) saveLastKnown(ctx context.Context, updates []*model.LastKnown) error {
 	var ids batch
 	w := Write{Lock: Activity}
 	for _, u := range updates {
@@ -78,13 +79,13 @@ func (db *DB) saveLastKnown(ctx context.Context, updates []*presence.LastKnown) 
 	}
 	with, ofBatch := db.withBatch("id"), " FROM last_known WHERE user "+db.among("SELECT id FROM batch")
 	return db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
-		records := make(map[presence.UserID]*presence.LastKnown, len(updates))
+		records := make(map[presence.UserID]*model.LastKnown, len(updates))
 		for _, u := range updates {
-			records[u.User] = &presence.LastKnown{User: u.User}
+			records[u.User] = &model.LastKnown{User: u.User}
 		}
 		if err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
 			var user presence.UserID
-			var s presence.Sighting
+			var s model.Sighting
 			var taken presence.Millis
 			var fix string
 			if err := rows.Scan(&user, &s.Friend, &taken, &s.Rev, &s.AllRev, &s.Heard, &s.Lingers, &fix); err != nil {
@@ -121,7 +122,7 @@ type knownRow struct {
 	rev            uint64
 	heard, lingers presence.Millis
 	fix            string
-	all            presence.Share
+	all            model.Share
 	wasArea        bool // with everyone, since the row was written
 	suspended      bool
 }
@@ -146,13 +147,13 @@ func rowFor(rows []knownRow, viewer presence.UserID) *knownRow {
 }
 
 // pair describes the row's user and a friend. share is the user's share with that friend.
-func (k *knownRow) pair(share presence.Share) visibility.Pair {
+func (k *knownRow) pair(share model.Share) visibility.Pair {
 	return visibility.Pair{User: visibility.Shares{All: k.all, One: share}, Suspended: k.suspended}
 }
 
 // position returns what the row shows to a friend, or nil. share and areaRev are those of its user with that friend.
 // A hide applies at once.
-func (k *knownRow) position(user presence.PublicID, began uint64, share presence.Share, areaRev uint64, now presence.Millis) *presence.Position {
+func (k *knownRow) position(user presence.PublicID, began uint64, share model.Share, areaRev uint64, now presence.Millis) *presence.Position {
 	return k.positionAs(k.pair(share).Mode(now), user, began, areaRev)
 }
 
@@ -168,16 +169,16 @@ func (k *knownRow) positionAs(mode presence.Mode, user presence.PublicID, began,
 }
 
 // LastKnown implements store.LastKnown.
-func (db *DB) LastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis) ([]presence.Sighting, error) {
+func (db *DB) LastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis) ([]model.Sighting, error) {
 	all, err := db.LastKnownOrWithheld(ctx, viewer, since, now)
 	return slices.DeleteFunc(all, isWithheldSighting), err
 }
 
-func isWithheldSighting(s presence.Sighting) bool { return s.Position == nil }
+func isWithheldSighting(s model.Sighting) bool { return s.Position == nil }
 
 // LastKnownOrWithheld is LastKnown for a view that may already show positions. It adds a Sighting
 // without a Position for each friend whose position is withheld.
-func (db *DB) LastKnownOrWithheld(ctx context.Context, viewer presence.UserID, since, now presence.Millis) ([]presence.Sighting, error) {
+func (db *DB) LastKnownOrWithheld(ctx context.Context, viewer presence.UserID, since, now presence.Millis) ([]model.Sighting, error) {
 	done, err := db.admitLogin(ctx)
 	if err != nil {
 		return nil, err
@@ -187,7 +188,7 @@ func (db *DB) LastKnownOrWithheld(ctx context.Context, viewer presence.UserID, s
 }
 
 // lastKnown is LastKnownOrWithheld for one friend, or with 0 for all. Only the list of all has a grace period.
-func (db *DB) lastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis, only presence.UserID) (all []presence.Sighting, err error) {
+func (db *DB) lastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis, only presence.UserID) (all []model.Sighting, err error) {
 	var friends []friend
 	var rows []knownRow
 	if err := db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
@@ -217,9 +218,9 @@ func (db *DB) lastKnown(ctx context.Context, viewer presence.UserID, since, now 
 		}
 		switch p := k.positionAs(mode, f.Public, f.began, f.theirs.area); {
 		case p != nil && k.heard > since:
-			all = append(all, presence.Sighting{Friend: f.Friend, Position: p, Heard: k.heard, Lingers: k.lingers, Hides: denied})
+			all = append(all, model.Sighting{Friend: f.Friend, Position: p, Heard: k.heard, Lingers: k.lingers, Hides: denied})
 		case denied:
-			all = append(all, presence.Sighting{Friend: f.Friend})
+			all = append(all, model.Sighting{Friend: f.Friend})
 		}
 	}
 	return all, nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -92,7 +93,7 @@ var protections = map[string]struct {
 		return err
 	}},
 	"sos": {`sos WHERE "user" = %d`, func(ctx context.Context, u chooser, on bool) error {
-		return errorOf(u.db.SetSOS(ctx, &presence.Observation{User: u.me, On: on}, store.AlertRules{Now: 1}))
+		return errorOf(u.db.SetSOS(ctx, &model.Observation{User: u.me, On: on}, store.AlertRules{Now: 1}))
 	}},
 }
 
@@ -132,13 +133,13 @@ func TestLateChoice_OutlivesChoicesAboutOtherThings(t *testing.T) {
 
 func TestLateShare_NeverRevealsMore(t *testing.T) {
 	const exact, area, none = presence.Exact, presence.Area, presence.None
-	lasting := func(mode presence.Mode) presence.Share { return presence.Share{Mode: mode} }
-	timed := func(mode presence.Mode, until int, then presence.Mode) presence.Share {
-		return presence.Share{Mode: mode, Until: second(until), Then: then}
+	lasting := func(mode presence.Mode) model.Share { return model.Share{Mode: mode} }
+	timed := func(mode presence.Mode, until int, then presence.Mode) model.Share {
+		return model.Share{Mode: mode, Until: second(until), Then: then}
 	}
 	onBoth(t, func(t *testing.T, c *cleanup) {
 		u := c.chooser()
-		for _, row := range []struct{ was, late, want presence.Share }{
+		for _, row := range []struct{ was, late, want model.Share }{
 			{lasting(exact), lasting(area), lasting(area)},
 			{lasting(exact), timed(exact, 10, none), timed(exact, 10, none)},
 			{lasting(none), lasting(area), lasting(none)},
@@ -243,7 +244,7 @@ func TestOvertakenChoice_DoesNotUndoOneWhoseClientHasGone(t *testing.T) {
 // The second choice was made between the seconds 1 and 3.
 func TestChoicesInUnknownOrder_TheMoreProtectiveWins(t *testing.T) {
 	onBoth(t, func(t *testing.T, c *cleanup) {
-		shares := []presence.Share{{}, {Until: second(900)}, {Mode: presence.Area}, {Mode: presence.None}}
+		shares := []model.Share{{}, {Until: second(900)}, {Mode: presence.Area}, {Mode: presence.None}}
 		for _, a := range shares {
 			for _, b := range shares {
 				u := c.chooser()

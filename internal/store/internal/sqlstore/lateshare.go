@@ -6,28 +6,29 @@ import (
 	"errors"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // shareUpdate returns what becomes of a stored share.
-type shareUpdate func(ctx context.Context, tx Tx, was presence.Share) (newShare, error)
+type shareUpdate func(ctx context.Context, tx Tx, was model.Share) (newShare, error)
 
 // newShare is the result of a shareUpdate.
 type newShare struct {
-	presence.Share
+	model.Share
 	// interrupted says that the user has restricted the share for a time that is over. Friends
 	// must then not learn of the visits in a backlog, as if the store had known in time.
 	interrupted bool
 	expired     bool  // the share that it replaces has run out
 	refusal     error // for the caller, after the commit
-	ended       []presence.Lift
+	ended       []model.Lift
 }
 
 // chooseShare returns the context and the update for a share that a user sets. friend is 0 for everyone.
 func chooseShare(caller context.Context, user, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (context.Context, shareUpdate) {
 	c := &choice{caller: caller, user: user, topic: shareTopic, other: friend, protective: mode != presence.Exact || until != 0, mayReveal: mode != presence.None}
-	return c.context(), func(ctx context.Context, tx Tx, was presence.Share) (newShare, error) {
-		is := newShare{Share: presence.NewShare(mode, until, then, was)}
+	return c.context(), func(ctx context.Context, tx Tx, was model.Share) (newShare, error) {
+		is := newShare{Share: model.NewShare(mode, until, then, was)}
 		now := choiceTime(caller)
 		expired := until != 0 && until <= now
 		switch err := c.admit(ctx, tx); {
@@ -36,7 +37,7 @@ func chooseShare(caller context.Context, user, friend presence.UserID, mode pres
 		case err != nil:
 			return is, err
 		case expired:
-			is.Share, _ = narrow(was, presence.NewShare(is.Then, 0, nil, was), now)
+			is.Share, _ = narrow(was, model.NewShare(is.Then, 0, nil, was), now)
 			c.late = true
 		case c.late:
 			is.Share, is.refusal = narrow(was, is.Share, now)
@@ -47,7 +48,7 @@ func chooseShare(caller context.Context, user, friend presence.UserID, mode pres
 		is.interrupted = c.protective && is.Share == was && was.Mode == presence.Exact && (expired || is.refusal != nil)
 		is.ends(was, now)
 		if mode != presence.Exact && (expired || is.refusal != nil) {
-			is.ended = append(is.ended, presence.Lift{Mode: mode, At: min(cmp.Or(until, now), now)})
+			is.ended = append(is.ended, model.Lift{Mode: mode, At: min(cmp.Or(until, now), now)})
 		}
 		return is, nil
 	}
@@ -55,14 +56,14 @@ func chooseShare(caller context.Context, user, friend presence.UserID, mode pres
 
 // narrow returns a share that from now on reveals no more than was or want. If nothing of
 // want remains, it returns fence.ErrReveals; a hide of a user who is hidden already succeeds.
-func narrow(stored, want presence.Share, now presence.Millis) (presence.Share, error) {
+func narrow(stored, want model.Share, now presence.Millis) (model.Share, error) {
 	was := stored.From(now)
 	a, b := cmp.Or(was.Until, want.Until, now), cmp.Or(want.Until, was.Until, now)
 	first, last := min(a, b), max(a, b)
-	phases := func(s presence.Share) [3]presence.Mode { return [...]presence.Mode{s.At(now), s.At(first), s.At(last)} }
+	phases := func(s model.Share) [3]presence.Mode { return [...]presence.Mode{s.At(now), s.At(first), s.At(last)} }
 	tight := phases(was)
 	for i, mode := range phases(want) {
-		tight[i] = presence.Tighter(tight[i], mode)
+		tight[i] = model.Tighter(tight[i], mode)
 	}
 	switch {
 	case tight == phases(want):
@@ -72,12 +73,12 @@ func narrow(stored, want presence.Share, now presence.Millis) (presence.Share, e
 	case tight == phases(was), want.Mode == presence.Exact && was.Mode != presence.Exact:
 		return stored, fence.ErrReveals
 	}
-	s := presence.Share{Mode: tight[0], Until: first, Then: tight[2]}
+	s := model.Share{Mode: tight[0], Until: first, Then: tight[2]}
 	if tight[1] != tight[2] { // a share has only two phases
-		s.Mode, s.Until = presence.Tighter(tight[0], tight[1]), last
+		s.Mode, s.Until = model.Tighter(tight[0], tight[1]), last
 	}
 	if s.Mode == s.Then {
-		return presence.NewShare(s.Mode, 0, nil, was), nil
+		return model.NewShare(s.Mode, 0, nil, was), nil
 	}
 	return s, nil
 }

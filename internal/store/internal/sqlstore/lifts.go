@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -28,7 +29,7 @@ const selectUnblockers = "UNION SELECT user FROM choice WHERE other = ?1 AND " +
 
 // lift stores and logs the end of a restriction. It must precede the log's entry for the wider
 // choice, so that the user's actor learns of it first.
-func lift(tx Tx, user presence.UserID, l presence.Lift) {
+func lift(tx Tx, user presence.UserID, l model.Lift) {
 	logged, ok := tx.(*loggedTx)
 	if !ok || l.At <= 0 {
 		return
@@ -50,11 +51,11 @@ func lift(tx Tx, user presence.UserID, l presence.Lift) {
 }
 
 // readLifts includes the timed shares with former friends, whose end nothing records.
-func readLifts(user presence.UserID, all *[]presence.Lift) Query {
+func readLifts(user presence.UserID, all *[]model.Lift) Query {
 	return Query{`SELECT subject, key, coalesce(other, 0), ` + liftShare + ` FROM choice WHERE user = ?1 AND ` + IsLift + `
 		UNION ALL SELECT '', '', friend, mode, until, 0 FROM kept WHERE user = ?1 AND until <> 0 AND mode > then_mode`, []any{int64(user)}, func(row Row) error {
 		var subject, key string
-		var l presence.Lift
+		var l model.Lift
 		err := row.Scan(&subject, &key, &l.Viewer, &l.Mode, &l.At, new(int))
 		if err == nil && l.Viewer == 0 {
 			_, err = fmt.Sscanf(subject, "lift 0 %d", &l.Room)
@@ -71,12 +72,12 @@ func choiceTime(ctx context.Context) presence.Millis {
 }
 
 // ends notes the restrictions that are over when is replaces was.
-func (is *newShare) ends(was presence.Share, now presence.Millis) {
+func (is *newShare) ends(was model.Share, now presence.Millis) {
 	if was.Mode > was.At(now) {
-		is.ended = append(is.ended, presence.Lift{Mode: was.Mode, At: was.Until})
+		is.ended = append(is.ended, model.Lift{Mode: was.Mode, At: was.Until})
 	}
 	if was.At(now) > is.At(now) {
-		is.ended = append(is.ended, presence.Lift{Mode: was.At(now), At: now})
+		is.ended = append(is.ended, model.Lift{Mode: was.At(now), At: now})
 	}
 }
 
@@ -93,19 +94,19 @@ func (p *pair) liftBlocks(before [2]bool) {
 	is := p.hidden()
 	// The end of a block by name counts even if that of a stranger remains, or it would reveal who the stranger is.
 	if before[0] && !is[0] || before[1] && !is[1] {
-		lift(p.tx, p.a.ID, presence.Lift{Viewer: p.b.ID, Mode: presence.None, At: p.now, Block: true})
+		lift(p.tx, p.a.ID, model.Lift{Viewer: p.b.ID, Mode: presence.None, At: p.now, Block: true})
 		// A user who lingers has no actor to withdraw the cell.
 		p.tx.later("DELETE FROM listing WHERE user = ?", int64(p.a.ID))
 	}
 	if before[1] && !is[1] {
-		lift(p.tx, p.b.ID, presence.Lift{Viewer: p.a.ID, Mode: presence.None, At: p.now, Passive: true})
+		lift(p.tx, p.b.ID, model.Lift{Viewer: p.a.ID, Mode: presence.None, At: p.now, Passive: true})
 	}
 }
 
 // liftPosition follows the end of a stay, or of its time without a position.
-func (r *roomTx) liftPosition(was *presence.Stay, now presence.Millis) {
+func (r *roomTx) liftPosition(was *model.Stay, now presence.Millis) {
 	if was.Hidden {
-		lift(r.tx, was.User, presence.Lift{Room: was.Room, Mode: presence.None, At: now})
+		lift(r.tx, was.User, model.Lift{Room: was.Room, Mode: presence.None, At: now})
 	}
 }
 
@@ -115,7 +116,7 @@ func (db *DB) RestrictionEnds(ctx context.Context, viewer presence.UserID, frien
 	type row struct {
 		friend   presence.PublicID
 		lifted   presence.Millis
-		all, one presence.Share
+		all, one model.Share
 	}
 	rows, err := lookUp(ctx, db, func(r *row) []any {
 		return []any{&r.friend, &r.lifted, &r.all.Mode, &r.all.Until, &r.all.Then, &r.one.Mode, &r.one.Until, &r.one.Then}
@@ -126,7 +127,7 @@ func (db *DB) RestrictionEnds(ctx context.Context, viewer presence.UserID, frien
 	ends := map[presence.PublicID]presence.Millis{}
 	for _, r := range rows {
 		end := r.lifted
-		for _, share := range []presence.Share{r.all, r.one} {
+		for _, share := range []model.Share{r.all, r.one} {
 			if expired := share.Mode > share.At(now); expired { // a job records that end later
 				end = max(end, share.Until)
 			}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -61,7 +62,7 @@ func (db *DB) listed(ctx context.Context, query string, cell geo.Cell, tick, onl
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
 		return readAll(ctx, tx, collect(&all, func(l *store.Listed) []any {
 			return []any{&l.User, &l.At.Lat, &l.At.Lng, &l.Heard, &l.Name, &l.Card, &l.Pool, &l.Linger}
-		}, query, append([]any{int64(cell), int64(tick), int64(online), int64(tick - presence.ListingLifetime)}, more...)...))
+		}, query, append([]any{int64(cell), int64(tick), int64(online), int64(tick - model.ListingLifetime)}, more...)...))
 	})
 	return all, err
 }
@@ -70,7 +71,7 @@ func (db *DB) listed(ctx context.Context, query string, cell geo.Cell, tick, onl
 func (db *DB) LingersAt(ctx context.Context, id presence.UserID, tick presence.Millis) (at geo.Point, ok bool, err error) {
 	cells, err := lookUp(ctx, db, func(p *geo.Point) []any { return []any{&p.Lat, &p.Lng} },
 		"SELECT lat, lng FROM listing WHERE user = ?1 AND since = (SELECT max(since) FROM listing WHERE user = ?1) AND cell <> 0 AND heard > ?2",
-		int64(id), int64(tick-presence.ListingLifetime))
+		int64(id), int64(tick-model.ListingLifetime))
 	if err != nil || len(cells) == 0 {
 		return at, false, err
 	}
@@ -78,7 +79,7 @@ func (db *DB) LingersAt(ctx context.Context, id presence.UserID, tick presence.M
 }
 
 // SaveListings implements store.Listings.
-func (db *DB) SaveListings(ctx context.Context, listings []presence.Listing, looks []presence.Looking) error {
+func (db *DB) SaveListings(ctx context.Context, listings []model.Listing, looks []model.Looking) error {
 	w := Write{Lock: Activity, Background: true, Unsynced: true}
 	for i := range listings {
 		w.Owners = append(w.Owners, ofUsers(listings[i].User).owners...)
@@ -101,7 +102,7 @@ func (db *DB) SaveListings(ctx context.Context, listings []presence.Listing, loo
 	})
 }
 
-func saveListing(ctx context.Context, tx Tx, l *presence.Listing) error {
+func saveListing(ctx context.Context, tx Tx, l *model.Listing) error {
 	if l.Hidden {
 		_, err := tx.ExecContext(ctx, "DELETE FROM listing WHERE user = ? AND (lat <> ? OR lng <> ?)", int64(l.User), l.At.Lat, l.At.Lng)
 		return err
@@ -118,7 +119,7 @@ func saveListing(ctx context.Context, tx Tx, l *presence.Listing) error {
 	return err
 }
 
-func saveLook(ctx context.Context, tx Tx, l presence.Looking) error {
+func saveLook(ctx context.Context, tx Tx, l model.Looking) error {
 	_, err := tx.ExecContext(ctx, "UPDATE meeting SET looked = ?2, looked_pool = ?3 WHERE user = ?1 AND looked < ?2", int64(l.User), int64(l.Tick), l.Pool)
 	return err
 }
@@ -144,7 +145,7 @@ func (db *DB) LookAt(ctx context.Context, l store.Look, tick presence.Millis) (v
 		return v, err
 	}
 	return v, db.backend.Write(ctx, Write{Lock: OneRow, Unsynced: true}, func(ctx context.Context, tx Tx) error {
-		return saveLook(ctx, tx, presence.Looking{User: l.User, Tick: tick, Pool: v.Pool})
+		return saveLook(ctx, tx, model.Looking{User: l.User, Tick: tick, Pool: v.Pool})
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -32,13 +33,13 @@ var (
 	deleteListings = fmt.Sprintf(`DELETE FROM listing WHERE (
 		(SELECT 1 FROM meeting m WHERE m.user = listing.user AND abs(m.until) > ?2
 			AND (listing.since >= ?1 OR m.linger <> 0 AND listing.cell <> 0 AND listing.heard + %d > ?1)) IS NULL
-		OR since < (SELECT max(since) FROM listing later WHERE later.user = listing.user AND later.since <= ?1))`, presence.ListingLifetime)
+		OR since < (SELECT max(since) FROM listing later WHERE later.user = listing.user AND later.since <= ?1))`, model.ListingLifetime)
 
 	// reviewListings sets the pool and the next review: at the next tick while one of them may still
 	// change, and otherwise when the listing expires.
 	reviewListings = fmt.Sprintf(`UPDATE listing SET (pool, review) = (
 		SELECT %[1]s, CASE WHEN listing.since >= ?1 OR %[1]s IS NULL THEN ?1 ELSE listing.heard + %[2]d END
-		FROM meeting WHERE meeting.user = listing.user) WHERE coalesce(review, since) + 0 < ?1`, poolFrom("?1"), presence.ListingLifetime)
+		FROM meeting WHERE meeting.user = listing.user) WHERE coalesce(review, since) + 0 < ?1`, poolFrom("?1"), model.ListingLifetime)
 )
 
 // SweepListings implements store.Listings.

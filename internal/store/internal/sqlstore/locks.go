@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -63,12 +64,12 @@ func ofUsers(ids ...presence.UserID) scope {
 	return s
 }
 
-func (s scope) andRoom(key presence.RoomKey) scope {
+func (s scope) andRoom(key model.RoomKey) scope {
 	s.owners = append(slices.Clip(s.owners), FirstRoom-Owner(key%RoomKeys))
 	return s
 }
 
-func ofRoom(key presence.RoomKey) scope { return ofUsers().andRoom(key) }
+func ofRoom(key model.RoomKey) scope { return ofUsers().andRoom(key) }
 
 // andName adds an id that the change may insert into a unique column.
 func (s scope) andName(name string) scope {
@@ -87,7 +88,7 @@ func (s scope) searching(query string, args ...any) scope {
 
 type ownerRow struct {
 	user presence.UserID
-	room presence.RoomKey
+	room model.RoomKey
 }
 
 func (r *ownerRow) fields() []any { return []any{&r.user, &r.room} }

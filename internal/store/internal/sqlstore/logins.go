@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -54,7 +55,7 @@ func (db *DB) Login(ctx context.Context, id presence.UserID) (store.Login, error
 }
 
 // LoginWithWatchlist implements store.Logins.
-func (db *DB) LoginWithWatchlist(ctx context.Context, id presence.UserID) (store.Login, *presence.Watchlist, error) {
+func (db *DB) LoginWithWatchlist(ctx context.Context, id presence.UserID) (store.Login, *model.Watchlist, error) {
 	if !db.dialect.FriendLists { // a watchlist needs a wider join, which most logins can do without
 		l, err := db.Login(ctx, id)
 		if !l.HasWatchlist {
@@ -68,7 +69,7 @@ func (db *DB) LoginWithWatchlist(ctx context.Context, id presence.UserID) (store
 
 // LoginWithoutNames is LoginWithWatchlist, but may leave the friends' public ids empty.
 // On SQLite, each of them costs the read of a page.
-func (db *DB) LoginWithoutNames(ctx context.Context, id presence.UserID) (store.Login, *presence.Watchlist, error) {
+func (db *DB) LoginWithoutNames(ctx context.Context, id presence.UserID) (store.Login, *model.Watchlist, error) {
 	if db.dialect.FriendLists {
 		return db.LoginWithWatchlist(ctx, id)
 	}
@@ -76,7 +77,7 @@ func (db *DB) LoginWithoutNames(ctx context.Context, id presence.UserID) (store.
 }
 
 // login also reads the watchlist if watched is set. The query must then end with watchColumns.
-func (db *DB) login(ctx context.Context, id presence.UserID, query string, watched bool) (store.Login, *presence.Watchlist, error) {
+func (db *DB) login(ctx context.Context, id presence.UserID, query string, watched bool) (store.Login, *model.Watchlist, error) {
 	type read struct {
 		store.Login
 		list  string

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,7 +21,7 @@ type loginStore interface {
 	store.Arrivals
 	store.Geofences
 	store.AlertChoices
-	LoginWithoutNames(context.Context, presence.UserID) (store.Login, *presence.Watchlist, error)
+	LoginWithoutNames(context.Context, presence.UserID) (store.Login, *model.Watchlist, error)
 	HoldCalls(string) (func() int, func(context.Context) error)
 }
 
@@ -32,13 +33,13 @@ func (c *cleanup) distinctUsers() (all []store.User) {
 		u, _, err := db.Ensure(ctx, public, 1)
 		require.NoError(t, err)
 		for n := range i % 3 {
-			require.NoError(t, db.SavePlace(ctx, u.ID, n, presence.Place{Days: 1, Last: 1}))
-			_, _, err = db.PutGeofence(ctx, u.ID, presence.Geofence{ID: presence.PlaceID(fmt.Sprint("p", i, "-", 9-n)), Radius: 100}, &presence.Fence{}, 1)
+			require.NoError(t, db.SavePlace(ctx, u.ID, n, model.Place{Days: 1, Last: 1}))
+			_, _, err = db.PutGeofence(ctx, u.ID, model.Geofence{ID: model.PlaceID(fmt.Sprint("p", i, "-", 9-n)), Radius: 100}, &model.Fence{}, 1)
 			require.NoError(t, err)
 		}
 		for _, friend := range all[i/2:] {
 			require.NoError(t, errorOf(db.Do(ctx, store.Befriend, u.ID, friend.ID, 1)))
-			require.NoError(t, db.Choose(ctx, u.ID, presence.AlertChoice{Friend: friend.Public, Near: true}))
+			require.NoError(t, db.Choose(ctx, u.ID, model.AlertChoice{Friend: friend.Public, Near: true}))
 		}
 		all = append(all, u)
 	}
@@ -105,8 +106,8 @@ func TestSharedSessionNumbersSkipALockedUser(t *testing.T) {
 		require.NoError(t, err)
 		defer func() { _ = holder.Rollback() }()
 		require.NoError(t, errorOf(holder.Exec(`SELECT FROM "user" WHERE id = $1 FOR UPDATE`, users[0].ID)))
-		least := func(i int) presence.Session { return presence.Session(users[i].ID) << 40 }
-		got, returned := make([]presence.Session, len(users)), make(chan int, len(users))
+		least := func(i int) model.Session { return model.Session(users[i].ID) << 40 }
+		got, returned := make([]model.Session, len(users)), make(chan int, len(users))
 		send, wait := c.inOneBatch("sessions", len(users), func(i int) {
 			var err error
 			got[i], err = c.db.NextSession(ctx, users[i].ID, least(i))
@@ -122,14 +123,14 @@ func TestSharedSessionNumbersSkipALockedUser(t *testing.T) {
 		for _, i := range []int{0, 1, 3, 4, 5, 6, 7} {
 			require.Equal(t, least(i), got[i])
 		}
-		require.ElementsMatch(t, []presence.Session{least(2), least(2) + store.SessionStep}, []presence.Session{got[2], got[8]})
+		require.ElementsMatch(t, []model.Session{least(2), least(2) + store.SessionStep}, []model.Session{got[2], got[8]})
 		require.Equal(t, 3, c.count(`(SELECT DISTINCT xmin::text FROM "user") commits`), "the batch, the locked user and the repeated one")
 	})
 }
 
 func TestLoginReadsFriendsAtTheLimitsOfPacking(t *testing.T) {
 	onDrivers(t, []string{"sqlite"}, func(t *testing.T, c *cleanup) {
-		want := []presence.Friendship{{Friend: 2}, {Friend: 3, Rev: 1 << 36}, {Friend: 1<<27 - 1, Rev: 1<<36 - 1}, {Friend: 1 << 27, Rev: 5}}
+		want := []model.Friendship{{Friend: 2}, {Friend: 3, Rev: 1 << 36}, {Friend: 1<<27 - 1, Rev: 1<<36 - 1}, {Friend: 1 << 27, Rev: 5}}
 		c.exec("INSERT INTO user (id, public, created) VALUES (1, 'ann', 1)")
 		for _, f := range want {
 			c.exec(fmt.Sprintf("INSERT INTO friendship (user, friend, rev) VALUES (1, %d, %d)", f.Friend, f.Rev))

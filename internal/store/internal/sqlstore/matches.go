@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -34,12 +35,12 @@ func (db *DB) SharedMatches(ctx context.Context, user presence.UserID) ([]presen
 
 // match begins a match. It returns the shares of a and b, given those of their last friendship.
 // It writes at once, so the operation must not be refused afterwards.
-func (p *pair) match(kept [2]presence.Share, byOperator bool) (shares [2]presence.Share, err error) {
+func (p *pair) match(kept [2]model.Share, byOperator bool) (shares [2]model.Share, err error) {
 	mine, theirs, err := p.readConversations()
 	if err != nil {
 		return shares, err
 	}
-	shares = [2]presence.Share{atMostArea(kept[0]), atMostArea(kept[1])}
+	shares = [2]model.Share{atMostArea(kept[0]), atMostArea(kept[1])}
 	if p.tx.db.greetingRules.Load().TimedMatches {
 		ends, err := p.readOptInEnds(mine, theirs)
 		if err != nil {
@@ -79,7 +80,7 @@ func (all conversations) optInEnd() presence.Millis {
 }
 
 // timeShare returns user's share with a new match, given the kept one and the end of the opt-in.
-func (p *pair) timeShare(user, friend presence.UserID, kept presence.Share, end presence.Millis) presence.Share {
+func (p *pair) timeShare(user, friend presence.UserID, kept model.Share, end presence.Millis) model.Share {
 	if end <= p.now || kept.At(p.now) == presence.None {
 		return endedMatchShare
 	}

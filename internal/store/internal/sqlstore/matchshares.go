@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,14 +16,14 @@ import (
 //     than the opt-in. A renewal can only shorten it.
 
 // matchShare is the automatic share of a user who has opted in until a time.
-func matchShare(until presence.Millis) presence.Share {
-	return presence.Share{Mode: presence.Area, Until: until, Then: presence.None}
+func matchShare(until presence.Millis) model.Share {
+	return model.Share{Mode: presence.Area, Until: until, Then: presence.None}
 }
 
 // endedMatchShare offers the area if its user shares again.
-var endedMatchShare = presence.Share{Mode: presence.None, Then: presence.Area}
+var endedMatchShare = model.Share{Mode: presence.None, Then: presence.Area}
 
-func endsInNone(s presence.Share) bool { return s.Until != 0 && s.Then == presence.None }
+func endsInNone(s model.Share) bool { return s.Until != 0 && s.Then == presence.None }
 
 const putMatchShare = `INSERT INTO match_share (user, friend, until, opt_in) VALUES (?1, ?2, ?3, (SELECT opt_in FROM meeting WHERE user = ?1))
 	ON CONFLICT (user, friend) DO UPDATE SET until = ?3, opt_in = excluded.opt_in`
@@ -33,7 +34,7 @@ const unusedMatchShare = ` AND NOT EXISTS (SELECT 1 FROM friendship f
 
 // timedShare is a share with a match that ends in None.
 type timedShare struct {
-	presence.Share
+	model.Share
 	friend   presence.UserID
 	former   bool            // the friendship has ended, and the next one begins with this share
 	followed presence.Millis // of its row of match_share; 0 = it has none
@@ -61,7 +62,7 @@ func (l *loggedTx) readTimedShares(ctx context.Context, user presence.UserID) ([
 }
 
 // afterOptIn returns what becomes of a share of an opt-in that is renewed until a time, or ends for 0.
-func (s *timedShare) afterOptIn(until, now presence.Millis) presence.Share {
+func (s *timedShare) afterOptIn(until, now presence.Millis) model.Share {
 	switch {
 	case until == 0, s.automatic() && s.orphaned:
 		return endedMatchShare
@@ -70,7 +71,7 @@ func (s *timedShare) afterOptIn(until, now presence.Millis) presence.Share {
 	case s.automatic() && !s.former:
 		return matchShare(until)
 	}
-	return presence.Share{Mode: s.Mode, Until: min(s.Until, until), Then: presence.None}
+	return model.Share{Mode: s.Mode, Until: min(s.Until, until), Then: presence.None}
 }
 
 // followOptIn changes the shares of user's opt-in, whose end moves from was to until. For 0 it ends them.
@@ -106,7 +107,7 @@ func (l *loggedTx) followOptIn(ctx context.Context, user presence.UserID, was, u
 	return nil
 }
 
-func (l *loggedTx) replaceTimedShare(ctx context.Context, user presence.UserID, was *timedShare, is presence.Share) error {
+func (l *loggedTx) replaceTimedShare(ctx context.Context, user presence.UserID, was *timedShare, is model.Share) error {
 	if is == endedMatchShare {
 		l.later(deleteMatchShare, int64(user), int64(was.friend))
 	} else if was.automatic() {
@@ -130,7 +131,7 @@ const deleteMatchShare = "DELETE FROM match_share WHERE user = ? AND friend = ?"
 
 // leaveMatch follows the replacement of user's share was with a friend. The new share is not automatic.
 // If it is none, and was belonged to the opt-in, the friend also loses the last known position.
-func (l *loggedTx) leaveMatch(ctx context.Context, user presence.UserID, f *presence.Friendship, was presence.Share, expired bool) error {
+func (l *loggedTx) leaveMatch(ctx context.Context, user presence.UserID, f *model.Friendship, was model.Share, expired bool) error {
 	if !endsInNone(was) {
 		return nil
 	}
@@ -160,7 +161,7 @@ func (l *loggedTx) leaveMatch(ctx context.Context, user presence.UserID, f *pres
 
 // withdrawLastKnown hides from a friend all positions that user has shared before f.Rev. For that
 // purpose the friendship begins anew, so a position that the user's actor has yet to store is covered too.
-func (l *loggedTx) withdrawLastKnown(user presence.UserID, f *presence.Friendship) {
+func (l *loggedTx) withdrawLastKnown(user presence.UserID, f *model.Friendship) {
 	l.later("UPDATE friendship SET began = ? WHERE user = ? AND friend = ?", int64(f.Rev), int64(f.Friend), int64(user))
 	logChange(l, store.Change{MatchEnded: &store.MatchEnd{User: user, Friend: f.Friend}})
 }

@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -32,7 +33,7 @@ func (db *DB) AddBrowserInvite(ctx context.Context, key, invite store.Secret, ex
 
 // AddMemberInvite creates the user s.User with an invite from the owner of a browser key. It returns
 // ErrTaken if that user exists, and ErrTooMany if the owner has limit unused invites. ErrNotFound.
-func (db *DB) AddMemberInvite(ctx context.Context, key, invite store.Secret, s presence.SignIn, limit int, now presence.Millis) (id presence.UserID, err error) {
+func (db *DB) AddMemberInvite(ctx context.Context, key, invite store.Secret, s model.SignIn, limit int, now presence.Millis) (id presence.UserID, err error) {
 	err = db.creatingUsers(ctx, func(used presence.UserID) error {
 		return db.submit(ctx, &member{committed: func() { db.backend.UserCreated(id) }, do: func(ctx context.Context, tx *loggedTx) error {
 			inviter, err := ownerOf(ctx, tx, key)
@@ -57,7 +58,7 @@ func (db *DB) AddMemberInvite(ctx context.Context, key, invite store.Secret, s p
 	return id, err
 }
 
-func createUnclaimed(ctx context.Context, tx *loggedTx, s presence.SignIn, used presence.UserID, now presence.Millis) (presence.UserID, error) {
+func createUnclaimed(ctx context.Context, tx *loggedTx, s model.SignIn, used presence.UserID, now presence.Millis) (presence.UserID, error) {
 	u, created, err := ensure(ctx, ctx, tx, s.User, now)
 	switch {
 	case err != nil:

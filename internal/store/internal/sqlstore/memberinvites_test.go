@@ -7,13 +7,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
 type memberInvites interface {
 	AddBrowserInvite(ctx context.Context, key, invite store.Secret, expires presence.Millis) error
-	AddMemberInvite(ctx context.Context, key, invite store.Secret, s presence.SignIn, limit int, now presence.Millis) (presence.UserID, error)
+	AddMemberInvite(ctx context.Context, key, invite store.Secret, s model.SignIn, limit int, now presence.Millis) (presence.UserID, error)
 	AbandonedUser(ctx context.Context, expired presence.Millis) (presence.PublicID, error)
 }
 
@@ -23,7 +24,7 @@ func TestMemberInvites_FollowTheChangesOfAnEarlierRelease(t *testing.T) {
 		ctx, db := t.Context(), c.db.(memberInvites)
 		secret := func(s presence.PublicID) store.Secret { return sha256.Sum256([]byte(s)) }
 		invite := func(inviter, user presence.PublicID) error {
-			_, err := db.AddMemberInvite(ctx, secret(inviter), secret("for "+user), presence.SignIn{User: user, Expires: 100}, 2, 1)
+			_, err := db.AddMemberInvite(ctx, secret(inviter), secret("for "+user), model.SignIn{User: user, Expires: 100}, 2, 1)
 			return err
 		}
 		for _, user := range []presence.PublicID{"ann", "bob", "cyd"} {
@@ -50,7 +51,7 @@ func TestMemberInvites_FollowTheChangesOfAnEarlierRelease(t *testing.T) {
 		require.NoError(t, err)
 		_, revoked, err := c.db.RevokeAll(ctx, cyd.ID, 1, nil)
 		require.NoError(t, err)
-		require.Equal(t, []presence.DeviceID{"phone"}, revoked)
+		require.Equal(t, []model.DeviceID{"phone"}, revoked)
 
 		var erased []presence.PublicID
 		for user, err := db.AbandonedUser(ctx, 0); err == nil; user, err = db.AbandonedUser(ctx, 0) {

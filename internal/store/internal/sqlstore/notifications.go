@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -19,12 +20,12 @@ const maxNotifications = 1_000_000
 
 // notify queues an alert about a user for the recipients' browsers, and for the webhooks that want
 // notifications. It is for the kinds that do not end with a share.
-func (tx *alertTx) notify(a *presence.Alert, about presence.UserID, to []presence.UserID) error {
+func (tx *alertTx) notify(a *model.Alert, about presence.UserID, to []presence.UserID) error {
 	return tx.enqueue(storedAlertOf(a, basis{}), about, to)
 }
 
 // notifyShared is notify for an alert that the user's shares allow, as of a revision.
-func (tx *alertTx) notifyShared(a *presence.Alert, rev uint64, about presence.UserID, to []presence.UserID) error {
+func (tx *alertTx) notifyShared(a *model.Alert, rev uint64, about presence.UserID, to []presence.UserID) error {
 	return tx.enqueue(storedAlertOf(a, basis{Rev: rev, Mutual: tx.Mutual}), about, to)
 }
 
@@ -51,8 +52,8 @@ func (tx *alertTx) enqueue(a storedAlert, about presence.UserID, to []presence.U
 	return nil
 }
 
-func notificationQueueOf(kind presence.AlertKind) int {
-	if kind == presence.SOSAlert {
+func notificationQueueOf(kind model.AlertKind) int {
+	if kind == model.SOSAlert {
 		return sosQueue
 	}
 	return notificationQueue
@@ -70,7 +71,7 @@ func (tx *alertTx) enqueueNotification(w *subscriber, a storedAlert, about prese
 		FROM batch`, list, w.id, int64(tx.Now), a.encode()); err != nil {
 		return err
 	}
-	if a.Kind == presence.SOSAlert {
+	if a.Kind == model.SOSAlert {
 		if err := tx.hasten(w.id, about, to); err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
@@ -67,7 +68,7 @@ func checkNotificationQueues(t *testing.T, db notifyingStore) {
 	require.EqualValues(t, 7, waiting(store.MaxPushQueue - 1)[0].Notification.Alert.TS, "the oldest behind the first were dropped")
 
 	for _, on := range []bool{true, false} {
-		_, err := db.SetSOS(ctx, &presence.Observation{User: sender, On: on}, store.AlertRules{Now: 1000})
+		_, err := db.SetSOS(ctx, &model.Observation{User: sender, On: on}, store.AlertRules{Now: 1000})
 		require.NoError(t, err)
 	}
 	require.NoError(t, db.RenewWebhooks(ctx, []store.Webhook{{Name: "w", Near: true}}, 1))

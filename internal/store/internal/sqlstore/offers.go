@@ -7,6 +7,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -19,18 +20,18 @@ const selectOffers = `SELECT o.id, u.public, g.name, g.lat, g.lng, g.radius
 // offerSender finds the other owner of an offer; see scope.searching.
 const offerSender = "SELECT sender, 0 FROM place_offer WHERE user = ? AND id = ?"
 
-func offerFields(o *presence.PlaceOffer) []any {
+func offerFields(o *model.PlaceOffer) []any {
 	return []any{&o.ID, &o.From, &o.Name, &o.At.Lat, &o.At.Lng, &o.Radius}
 }
 
 // Offers implements store.PlaceOffers. Senders take turns, so that one cannot hide the others' offers.
-func (db *DB) Offers(ctx context.Context, user presence.UserID) ([]presence.PlaceOffer, error) {
+func (db *DB) Offers(ctx context.Context, user presence.UserID) ([]model.PlaceOffer, error) {
 	return lookUp(ctx, db, offerFields, selectOffers+" ORDER BY row_number() OVER (PARTITION BY o.sender ORDER BY g.name, g.id), u.public LIMIT ?2",
-		int64(user), presence.MaxOffers)
+		int64(user), model.MaxOffers)
 }
 
 // SetOffer implements store.PlaceOffers.
-func (db *DB) SetOffer(ctx context.Context, sender presence.UserID, place presence.PlaceID, to presence.PublicID, on bool) error {
+func (db *DB) SetOffer(ctx context.Context, sender presence.UserID, place model.PlaceID, to presence.PublicID, on bool) error {
 	return db.change(ctx, ofUsers(sender).searching(userNamed, string(to)), func(ctx context.Context, tx Tx) error {
 		var user presence.UserID
 		if err := tx.QueryRowContext(ctx, `SELECT u.id FROM user u JOIN friendship f ON f.user = ?1 AND f.friend = u.id
@@ -54,12 +55,12 @@ func (db *DB) SetOffer(ctx context.Context, sender presence.UserID, place presen
 }
 
 // AcceptOffer implements store.PlaceOffers.
-func (db *DB) AcceptOffer(ctx context.Context, user presence.UserID, id presence.PlaceID, start func(presence.Geofence) *presence.Fence, now presence.Millis) (p presence.OwnPlace, err error) {
+func (db *DB) AcceptOffer(ctx context.Context, user presence.UserID, id model.PlaceID, start func(model.Geofence) *model.Fence, now presence.Millis) (p model.OwnPlace, err error) {
 	err = db.change(ctx, ofUsers(user).searching(offerSender, int64(user), string(id)), func(ctx context.Context, tx Tx) error {
 		if err := needRows(ctx, tx, offerSender, int64(user), string(id)); err != nil {
 			return err
 		}
-		var o presence.PlaceOffer
+		var o model.PlaceOffer
 		err := found(tx.QueryRowContext(ctx, selectOffers+" AND o.id = ?2", int64(user), string(id)).Scan(offerFields(&o)...))
 		if err == nil {
 			p, _, err = putGeofence(ctx, tx, user, o.Geofence, start(o.Geofence), now)
@@ -73,7 +74,7 @@ func (db *DB) AcceptOffer(ctx context.Context, user presence.UserID, id presence
 }
 
 // DeclineOffer implements store.PlaceOffers.
-func (db *DB) DeclineOffer(ctx context.Context, user presence.UserID, id presence.PlaceID) error {
+func (db *DB) DeclineOffer(ctx context.Context, user presence.UserID, id model.PlaceID) error {
 	return db.change(ctx, ofUsers(user).searching(offerSender, int64(user), string(id)), func(ctx context.Context, tx Tx) error {
 		if err := needRows(ctx, tx, offerSender, int64(user), string(id)); err != nil {
 			return err
@@ -82,7 +83,7 @@ func (db *DB) DeclineOffer(ctx context.Context, user presence.UserID, id presenc
 	})
 }
 
-func deleteOffer(ctx context.Context, tx Tx, user presence.UserID, id presence.PlaceID) error {
+func deleteOffer(ctx context.Context, tx Tx, user presence.UserID, id model.PlaceID) error {
 	err := found(tx.QueryRowContext(ctx, "DELETE FROM place_offer WHERE user = ? AND id = ? RETURNING 1", int64(user), string(id)).Scan(new(int)))
 	if err == nil {
 		logChange(tx, store.Change{Offers: user})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -21,32 +22,32 @@ type pair struct {
 	now          presence.Millis
 	a, b         store.UserRef // Public is "" if there is no such user
 	friends      bool
-	mine, theirs presence.Share // of friends: how a shares with b, and b with a
-	asked        way            // a asked b
-	wasAsked     way            // b asked a
-	blocks       way            // a blocks b
-	blocked      way            // b blocks a
-	suspended    bool           // b is, so b's request is withheld
-	invited      bool           // see invitedInRoomOfPair
+	mine, theirs model.Share // of friends: how a shares with b, and b with a
+	asked        way         // a asked b
+	wasAsked     way         // b asked a
+	blocks       way         // a blocks b
+	blocked      way         // b blocks a
+	suspended    bool        // b is, so b's request is withheld
+	invited      bool        // see invitedInRoomOfPair
 
 	open, related int // a's open requests to known users; a's friends and requests. Read for Request and Greet.
 	prospect      *prospect
-	known         acquaintance       // read for Request, Block, Shun and Unblock
-	greeting      *presence.Greeting // of Greet
-	greetingIDs   store.GreetingIDs  // of the requests between the two
-	via           store.UserRef      // has introduced b to a; read for Request
-	restores      bool               // a Befriend may undo a user's removal
-	published     bool               // webhooks of this process want its events
-	change        store.Change       // what was logged
-	refusal       error              // for the caller, after the commit
+	known         acquaintance      // read for Request, Block, Shun and Unblock
+	greeting      *model.Greeting   // of Greet
+	greetingIDs   store.GreetingIDs // of the requests between the two
+	via           store.UserRef     // has introduced b to a; read for Request
+	restores      bool              // a Befriend may undo a user's removal
+	published     bool              // webhooks of this process want its events
+	change        store.Change      // what was logged
+	refusal       error             // for the caller, after the commit
 }
 
 // prospect is what a new friendship depends on.
 type prospect struct {
-	friends [2]int            // of a and of b; see friendLoad
-	kept    [2]presence.Share // a's and b's, from their last friendship
-	greeted bool              // one has received a greeting from the other, perhaps without a request
-	removed bool              // one of them has ended their last friendship
+	friends [2]int         // of a and of b; see friendLoad
+	kept    [2]model.Share // a's and b's, from their last friendship
+	greeted bool           // one has received a greeting from the other, perhaps without a request
+	removed bool           // one of them has ended their last friendship
 }
 
 // way is something that one user has done about another: not, knowing whom, or not
@@ -85,22 +86,22 @@ func (db *DB) selectProspect() string {
 }
 
 // relations is how b stands to a and a to b, as each of them may know it.
-func (p *pair) relations() (b, a presence.Relation) {
+func (p *pair) relations() (b, a model.Relation) {
 	return relation(p.friends, p.asked, p.wasAsked, p.blocks), relation(p.friends, p.wasAsked, p.asked, p.blocked)
 }
 
-func relation(friends bool, asked, wasAsked, blocks way) presence.Relation {
+func relation(friends bool, asked, wasAsked, blocks way) model.Relation {
 	switch {
 	case friends:
-		return presence.Friends
+		return model.Friends
 	case asked == knowing, asked == knownSince:
-		return presence.Asked
+		return model.Asked
 	case wasAsked != 0:
-		return presence.Asking
+		return model.Asking
 	case blocks == knowing:
-		return presence.Blocked
+		return model.Blocked
 	}
-	return presence.Unrelated
+	return model.Unrelated
 }
 
 // read fills in what stands between p.a and p.b.
@@ -156,8 +157,8 @@ func (p *pair) choose(caller context.Context, op store.Op, m *member) context.Co
 			choices[i].topic = t
 			switch err := choices[i].admit(ctx, tx); {
 			case errors.Is(err, fence.ErrReplaced) && first.protective && p.friends:
-				f := presence.Friendship{Friend: p.b.ID, Public: p.b.Public, Mine: p.mine, Theirs: p.theirs}
-				lift(tx, p.a.ID, presence.Lift{Viewer: p.b.ID, Mode: presence.None, At: p.now})
+				f := model.Friendship{Friend: p.b.ID, Public: p.b.Public, Mine: p.mine, Theirs: p.theirs}
+				lift(tx, p.a.ID, model.Lift{Viewer: p.b.ID, Mode: presence.None, At: p.now})
 				tx.putShare(p.a.ID, &f, newShare{Share: p.mine, interrupted: true})
 				p.refusal = err
 				return nil
@@ -224,7 +225,7 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 func (p *pair) log(op store.Op, out store.Outcome) {
 	p.change.Pair = &store.PairChange{Op: op, A: p.a, B: p.b, Outcome: out, Greeting: p.greeting, Via: p.via.Public, GreetingIDs: p.greetingIDs}
 	if p.known.greeted {
-		p.change.Pair.Greeter = &presence.Greeting{Name: p.known.alias}
+		p.change.Pair.Greeter = &model.Greeting{Name: p.known.alias}
 	}
 	logChange(p.tx, p.change)
 }
@@ -356,7 +357,7 @@ func (p *pair) befriend(asked way, op store.Op) (store.Outcome, error) {
 		p.tx.forgetRemovals(edge{p.a.ID, p.b.ID})
 	}
 	mine, theirs := p.prospect.kept[0], p.prospect.kept[1]
-	if mine != (presence.Share{}) || theirs != (presence.Share{}) {
+	if mine != (model.Share{}) || theirs != (model.Share{}) {
 		p.tx.later("DELETE FROM kept WHERE user = ?1 AND friend = ?2 OR user = ?2 AND friend = ?1", p.ids()...)
 	}
 	metAsStrangers := p.prospect.greeted || max(asked, p.wasAsked) >= blindly
@@ -376,26 +377,26 @@ func (p *pair) befriend(asked way, op store.Op) (store.Outcome, error) {
 	out := store.Outcome{
 		Became: true,
 		Match:  metAsStrangers,
-		A:      presence.Friendship{Friend: p.b.ID, Public: p.b.Public, Mine: mine, Theirs: theirs, Rev: rev},
-		B:      presence.Friendship{Friend: p.a.ID, Public: p.a.Public, Mine: theirs, Theirs: mine, Rev: rev},
+		A:      model.Friendship{Friend: p.b.ID, Public: p.b.Public, Mine: mine, Theirs: theirs, Rev: rev},
+		B:      model.Friendship{Friend: p.a.ID, Public: p.a.Public, Mine: theirs, Theirs: mine, Rev: rev},
 	}
 	p.tx.putFriendship(p.a.ID, &out.A, p.now)
 	return out, nil
 }
 
 // atMostArea is how users share who met as strangers.
-func atMostArea(s presence.Share) presence.Share {
-	tight := presence.Share{Mode: presence.Tighter(s.Mode, presence.Area), Until: s.Until}
+func atMostArea(s model.Share) model.Share {
+	tight := model.Share{Mode: model.Tighter(s.Mode, presence.Area), Until: s.Until}
 	if s.Until != 0 {
-		tight.Then = presence.Tighter(s.Then, presence.Area)
+		tight.Then = model.Tighter(s.Then, presence.Area)
 	}
 	return tight
 }
 
 // endedWith is an ended friendship with u.
-func endedWith(u store.UserRef, rev uint64) presence.Friendship {
-	none := presence.Share{Mode: presence.None}
-	return presence.Friendship{Friend: u.ID, Public: u.Public, Mine: none, Theirs: none, Rev: rev}
+func endedWith(u store.UserRef, rev uint64) model.Friendship {
+	none := model.Share{Mode: presence.None}
+	return model.Friendship{Friend: u.ID, Public: u.Public, Mine: none, Theirs: none, Rev: rev}
 }
 
 // end ends the friendship, and keeps how the two shared (S7). What the Outcome

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -17,7 +18,7 @@ const (
 
 // pendingWitnesses returns the stored form of the friends who were in range: a JSON array, or ""
 // if the distance does not matter.
-func pendingWitnesses(o *presence.Observation) string {
+func pendingWitnesses(o *model.Observation) string {
 	if o.Everywhere || o.Due == 0 {
 		return ""
 	}
@@ -29,7 +30,7 @@ func pendingWitnesses(o *presence.Observation) string {
 // confirms pending departures, and only the smallest place of each kind causes a notification.
 func (db *DB) ConfirmCrossings(ctx context.Context, due presence.Millis, rules store.AlertRules) (int, error) {
 	type row struct {
-		presence.Observation
+		model.Observation
 		valid     bool
 		witnesses string
 	}
@@ -49,15 +50,15 @@ func (db *DB) ConfirmCrossings(ctx context.Context, due presence.Millis, rules s
 	for _, r := range rows {
 		arrives[r.User] = arrives[r.User] || r.valid && r.On
 	}
-	var all []*presence.Observation
+	var all []*model.Observation
 	var outdated bool
 	for i := range rows {
 		r := &rows[i]
 		if outdated = outdated || !r.valid; !r.valid || r.Due > due && !arrives[r.User] {
 			continue
 		}
-		r.Kind, r.Everywhere = presence.PlaceAlert, r.witnesses == ""
-		r.Shares, r.AsOf = presence.ShareRev(r.AsOf), max(r.AsOf, 1)
+		r.Kind, r.Everywhere = model.PlaceAlert, r.witnesses == ""
+		r.Shares, r.AsOf = model.ShareRev(r.AsOf), max(r.AsOf, 1)
 		_ = json.Unmarshal([]byte(r.witnesses), &r.InRange) // if it is damaged, nobody was in range
 		if n := len(all); n > 0 && all[n-1].User == r.User && all[n-1].On == r.On {
 			all[n-1].Covered = true

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -17,11 +18,11 @@ func (db *DB) People(ctx context.Context, id presence.UserID, after presence.Pub
 	}
 	defer done()
 	// If greeted is true, the user appears under the alias of a greeting.
-	persons := func(to *[]presence.Person, who, from, greeted, text, via, where string) Query {
+	persons := func(to *[]model.Person, who, from, greeted, text, via, where string) Query {
 		return Query{"SELECT " + who + ", u.name, u.color, " + greeted + ", coalesce(g.name, ''), coalesce(" + text + ", ''), " + via + " FROM " + from +
 			" LEFT JOIN greeting g ON g.asker = u.id AND g.asked = ?1 AND g.state = 1 WHERE " + where + " LIMIT ?2", []any{int64(id), store.MaxFriends}, func(row Row) error {
-			var one presence.Person
-			var g presence.Greeting
+			var one model.Person
+			var g model.Greeting
 			var greeted bool
 			err := row.Scan(&one.User, &one.Card.Name, &one.Card.Color, &greeted, &g.Name, &g.Text, &one.Via)
 			if greeted {

@@ -5,12 +5,13 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/internal/domain/visibility"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // keepEvent queues the record of a crossing of which the friends in told, which is in order, were told.
-func (tx *alertTx) keepEvent(o *presence.Observation, a *audience, told []presence.UserID) {
+func (tx *alertTx) keepEvent(o *model.Observation, a *audience, told []presence.UserID) {
 	others := o.Everywhere && 2*len(told) > len(a.friends)
 	if others { // the list of exceptions is shorter, and usually empty
 		witnesses := told
@@ -40,7 +41,7 @@ func readEventAccess(ctx context.Context, tx Tx, viewer presence.UserID, user pr
 		return eventAccess{user: u.ID, allowed: true}, err
 	}
 	access := eventAccess{user: u.ID}
-	var one, back, viewersAll presence.Share
+	var one, back, viewersAll model.Share
 	var revs [4]uint64
 	var shared bool
 	err = tx.QueryRowContext(ctx, `SELECT f.mode, f.until, f.then_mode, f.their_mode, f.their_until, f.their_then, v.mode, v.until, v.then_mode,
@@ -62,7 +63,7 @@ func readEventAccess(ctx context.Context, tx Tx, viewer presence.UserID, user pr
 // the user is the viewer or a friend.
 //
 // A node of release 0.6 may have deleted the history of the events before unverified.
-func (db *DB) PlaceEvents(ctx context.Context, viewer presence.UserID, user presence.PublicID, from, to presence.Millis, limit int, rules store.AlertRules) (all []presence.Alert, unverified presence.Millis, err error) {
+func (db *DB) PlaceEvents(ctx context.Context, viewer presence.UserID, user presence.PublicID, from, to presence.Millis, limit int, rules store.AlertRules) (all []model.Alert, unverified presence.Millis, err error) {
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
 		all = nil
 		access, err := readEventAccess(ctx, tx, viewer, user, rules)
@@ -70,13 +71,13 @@ func (db *DB) PlaceEvents(ctx context.Context, viewer presence.UserID, user pres
 			return err
 		}
 		const visible = " FROM arrival a WHERE user = ?1 AND ts >= ?2 AND ts < ?3 AND rev > ?4 AND (user = ?5 OR (viewers LIKE ?6) <> (others = 1))"
-		return readAll(ctx, tx, collect(&all, func(e *presence.Alert) []any {
-			e.Kind, e.User = presence.PlaceAlert, user
+		return readAll(ctx, tx, collect(&all, func(e *model.Alert) []any {
+			e.Kind, e.User = model.PlaceAlert, user
 			return []any{&e.TS, &e.On, &e.Place, &e.Name}
 		}, "SELECT ts, arrived = 1, place, (SELECT name FROM geofence g WHERE g.user = a.user AND g.id = a.place)"+visible+
 			" AND ts >= coalesce((SELECT ts"+visible+" ORDER BY ts DESC LIMIT 1 OFFSET ?7), ?2) ORDER BY ts DESC, arrived DESC, rev DESC",
 			int64(access.user), int64(max(from, access.since)), int64(to), int64(access.afterRev), int64(viewer), "%"+idList(viewer)+"%", limit-1),
-			Query{"SELECT value / 1000 + ? FROM counter WHERE name = 'outdated-until'", []any{int64(presence.Ahead)}, func(row Row) error { return row.Scan(&unverified) }})
+			Query{"SELECT value / 1000 + ? FROM counter WHERE name = 'outdated-until'", []any{int64(model.Ahead)}, func(row Row) error { return row.Scan(&unverified) }})
 	})
 	return all, unverified, err
 }

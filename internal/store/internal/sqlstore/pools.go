@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/credential"
 	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
@@ -18,10 +19,10 @@ const (
 )
 
 // next returns the opt-in that results from o, or the error of o.Check.
-func (m *meetingRow) next(o store.OptIn) (presence.Meeting, error) {
+func (m *meetingRow) next(o store.OptIn) (model.Meeting, error) {
 	check := o.Check
 	if check == nil {
-		check = func(presence.Meeting) error { return nil }
+		check = func(model.Meeting) error { return nil }
 	}
 	if age := o.Now - m.lastEnd; o.Pool == nil && m.Until <= o.Now && m.lastPool != "" && age < poolKept {
 		kept := o.MeetingChange
@@ -36,20 +37,20 @@ func (m *meetingRow) next(o store.OptIn) (presence.Meeting, error) {
 }
 
 // turnsPublicUnasked reports whether o, which results in next, begins a public opt-in without asking for one.
-func (m *meetingRow) turnsPublicUnasked(o *store.OptIn, next presence.Meeting) bool {
+func (m *meetingRow) turnsPublicUnasked(o *store.OptIn, next model.Meeting) bool {
 	begins := m.Until <= o.Now && next.Until > o.Now
 	return begins && o.Pool == nil && next.Pool == ""
 }
 
 // requireNoPools returns a greeting.UnnamedPoolError if an invite or the caller's token admits the user to a pool.
-func requireNoPools(ctx context.Context, tx Tx, user presence.UserID, caller *credential.Credential, ofToken presence.Pools) error {
-	var pools presence.Pools
+func requireNoPools(ctx context.Context, tx Tx, user presence.UserID, caller *credential.Credential, ofToken model.Pools) error {
+	var pools model.Pools
 	if err := tx.QueryRowContext(ctx, selectPools, int64(user)).Scan(&pools); err != nil {
 		return err
 	}
 	// A browser has only the pools of invites, and those of its socket may be outdated.
 	if byBrowser := caller != nil && caller.Key != nil; !byBrowser {
-		pools = presence.NewPools(strings.Split(string(pools+"\n"+ofToken), "\n"))
+		pools = model.NewPools(strings.Split(string(pools+"\n"+ofToken), "\n"))
 	}
 	if pools != "" {
 		return &greeting.UnnamedPoolError{Pools: pools}
@@ -59,30 +60,30 @@ func requireNoPools(ctx context.Context, tx Tx, user presence.UserID, caller *cr
 
 const selectPools = "SELECT coalesce((SELECT pools FROM member_pool WHERE user = ?), '')"
 
-// requireAdmission returns presence.ErrPool if the caller is a browser whose user is not admitted to a pool.
+// requireAdmission returns model.ErrPool if the caller is a browser whose user is not admitted to a pool.
 // The gateway has checked that too, but a socket knows only the pools that it connected with.
 func requireAdmission(ctx context.Context, tx Tx, caller *credential.Credential, pool string) error {
 	if byBrowser := caller != nil && caller.Key != nil; !byBrowser || pool == "" {
 		return nil
 	}
-	var pools presence.Pools
+	var pools model.Pools
 	if err := tx.QueryRowContext(ctx, selectPools, int64(caller.User)).Scan(&pools); err != nil {
 		return err
 	}
 	if !pools.Admit(pool) {
-		return presence.ErrPool
+		return model.ErrPool
 	}
 	return nil
 }
 
 // SetPools replaces the pools that a user's browsers may join. An opt-in to a pool that the user loses ends.
-func (db *DB) SetPools(ctx context.Context, user presence.UserID, pools presence.Pools) error {
+func (db *DB) SetPools(ctx context.Context, user presence.UserID, pools model.Pools) error {
 	now := presence.Millis(job.Clock(ctx)().UnixMilli())
 	return db.change(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
 		if _, err := byID(ctx, tx, user); err != nil {
 			return err
 		}
-		var had presence.Pools
+		var had model.Pools
 		if err := tx.QueryRowContext(ctx, selectPools, int64(user)).Scan(&had); err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -22,7 +23,7 @@ func (c *cleanup) newUser(public presence.PublicID) presence.UserID {
 }
 
 // optIn returns the pool that results. Each change is made in a tick of its own.
-func (c *cleanup) optIn(id presence.UserID, now presence.Millis, change presence.MeetingChange) string {
+func (c *cleanup) optIn(id presence.UserID, now presence.Millis, change model.MeetingChange) string {
 	m, err := c.db.OptIn(c.t.Context(), id, store.OptIn{MeetingChange: change, Now: now, Tick: now - 1})
 	require.NoError(c.t, err)
 	return m.Pool
@@ -48,7 +49,7 @@ func TestLastPool_FollowsTheWritesOfTheLastRelease(t *testing.T) {
 				for _, set := range v.writes {
 					c.exec(fmt.Sprintf(`UPDATE meeting SET %s WHERE "user" = %d`, set, uint64(id)))
 				}
-				require.Equal(t, want, c.optIn(id, now, presence.MeetingChange{Until: now + 1}), v.writes)
+				require.Equal(t, want, c.optIn(id, now, model.MeetingChange{Until: now + 1}), v.writes)
 			}
 		}
 	})
@@ -59,7 +60,7 @@ func TestLastPoolsAndProfiles_AreDeletedWhenTheyExpire(t *testing.T) {
 		ctx, now := t.Context(), presence.Millis(time.Now().UnixMilli())
 		for _, hours := range []presence.Millis{23, 25, 47, 49} {
 			name, end := fmt.Sprint("h", int64(hours)), now-hours*hourMillis
-			c.optIn(c.newUser(presence.PublicID(name)), end-1000, presence.MeetingChange{Until: end, Pool: &name, Name: &name})
+			c.optIn(c.newUser(presence.PublicID(name)), end-1000, model.MeetingChange{Until: end, Pool: &name, Name: &name})
 		}
 		require.NoError(t, c.db.SweepListings(ctx, now, now))
 		require.NoError(t, c.db.TrimChanges(ctx, time.Hour))
@@ -71,19 +72,19 @@ func TestLastPoolsAndProfiles_AreDeletedWhenTheyExpire(t *testing.T) {
 func TestStrangerProfiles_AreInOrder(t *testing.T) {
 	onBoth(t, func(t *testing.T, c *cleanup) {
 		ctx, e := t.Context(), store.Encounter{User: c.newUser("ann"), Other: c.newUser("bob"), ID: "id", Now: 77}
-		c.optIn(e.User, 11, presence.MeetingChange{Until: 99})
-		c.optIn(e.User, 51, presence.MeetingChange{})
+		c.optIn(e.User, 11, model.MeetingChange{Until: 99})
+		c.optIn(e.User, 51, model.MeetingChange{})
 		for i, card := range []string{"a", "a", "b"} {
-			c.optIn(e.Other, presence.Millis(11+10*i), presence.MeetingChange{Until: 99, Card: &card})
+			c.optIn(e.Other, presence.Millis(11+10*i), model.MeetingChange{Until: 99, Card: &card})
 		}
 		c.exec("UPDATE meeting SET was_card = card, card = 'c', chosen = 41 WHERE card = 'b'; UPDATE meeting SET looked = 0") // by release 0.6
 		_, err := c.db.BlockStranger(ctx, e, "", nil)
 		require.NoError(t, err)
 		all, looked, blocked, err := c.db.(interface {
-			StrangerProfiles(context.Context, store.Encounter) ([]presence.Meeting, presence.Millis, presence.Millis, error)
+			StrangerProfiles(context.Context, store.Encounter) ([]model.Meeting, presence.Millis, presence.Millis, error)
 		}).StrangerProfiles(ctx, e)
 		require.NoError(t, err)
-		require.Equal(t, []presence.Meeting{{Until: 10, Pool: "\n"}, {Until: 30, Card: "a"}, {Until: 41, Card: "b"}, {Until: 99, Card: "c"}}, all)
+		require.Equal(t, []model.Meeting{{Until: 10, Pool: "\n"}, {Until: 30, Card: "a"}, {Until: 41, Card: "b"}, {Until: 99, Card: "c"}}, all)
 		require.Equal(t, []presence.Millis{50, 77}, []presence.Millis{looked, blocked})
 	})
 }
@@ -119,9 +120,9 @@ func TestKick_KeepsMessagesAway(t *testing.T) {
 func TestListings_AreDeletedWhenNoTickNeedsThem(t *testing.T) {
 	onBoth(t, func(t *testing.T, c *cleanup) {
 		ctx, lingers, leaves := t.Context(), c.newUser("lingers"), c.newUser("leaves")
-		c.optIn(lingers, 1001, presence.MeetingChange{Until: 9000, Linger: new(true)})
-		c.optIn(leaves, 1001, presence.MeetingChange{Until: 9000})
-		c.ok(c.db.SaveListings(ctx, []presence.Listing{
+		c.optIn(lingers, 1001, model.MeetingChange{Until: 9000, Linger: new(true)})
+		c.optIn(leaves, 1001, model.MeetingChange{Until: 9000})
+		c.ok(c.db.SaveListings(ctx, []model.Listing{
 			{User: lingers, Since: 2000, Cell: 1, Heard: 1500}, {User: leaves, Since: 2000, Cell: 2, Heard: 1500},
 		}, nil))
 		require.Equal(t, 2, c.count("listing"))

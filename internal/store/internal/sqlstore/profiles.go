@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,20 +21,20 @@ const (
 		WHERE until <> 0 AND NOT EXISTS (SELECT 1 FROM former_profile p WHERE p.user = meeting.user AND p.last = abs(meeting.until)) AND `
 )
 
-func sameProfile(a, b presence.Meeting) bool {
+func sameProfile(a, b model.Meeting) bool {
 	return a.Name == b.Name && a.Card == b.Card && a.Pool == b.Pool
 }
 
 // keepProfile stores the profile that next replaces. The first row of a tick is the one that was shown.
-func keepProfile(ctx context.Context, tx Tx, id presence.UserID, before *meetingRow, next presence.Meeting, tick presence.Millis) error {
-	var former []presence.Meeting
+func keepProfile(ctx context.Context, tx Tx, id presence.UserID, before *meetingRow, next model.Meeting, tick presence.Millis) error {
+	var former []model.Meeting
 	switch shown := before.at(tick); {
 	case before.Until <= tick:
 		if before.Until != 0 {
 			former = append(former, before.Meeting)
 		}
 		if next.Until != 0 {
-			former = append(former, presence.Meeting{Until: tick, Pool: noPool})
+			former = append(former, model.Meeting{Until: tick, Pool: noPool})
 		}
 	case next.Until == 0 || !sameProfile(shown, next):
 		shown.Until = tick
@@ -51,10 +52,10 @@ func keepProfile(ctx context.Context, tx Tx, id presence.UserID, before *meeting
 // StrangerProfiles returns the recent aliases, cards and pools of e.Other, oldest first. Each was in
 // effect from the end of the previous one to its Until. looked is when e.User last looked at strangers,
 // and blocked is when e.User blocked e.ID, which may be the id of the block itself. Either may be 0.
-func (db *DB) StrangerProfiles(ctx context.Context, e store.Encounter) (all []presence.Meeting, looked, blocked presence.Millis, err error) {
+func (db *DB) StrangerProfiles(ctx context.Context, e store.Encounter) (all []model.Meeting, looked, blocked presence.Millis, err error) {
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
 		all = nil
-		if err := readAll(ctx, tx, collect(&all, func(m *presence.Meeting) []any { return []any{&m.Until, &m.Name, &m.Card, &m.Pool} },
+		if err := readAll(ctx, tx, collect(&all, func(m *model.Meeting) []any { return []any{&m.Until, &m.Name, &m.Card, &m.Pool} },
 			"SELECT last, name, card, pool FROM former_profile WHERE user = ? ORDER BY last DESC LIMIT ?", int64(e.Other), maxProfiles)); err != nil {
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,7 +16,7 @@ func (db *DB) enqueuePush(ctx context.Context, tx Tx, viewers []presence.UserID,
 	for _, id := range viewers {
 		ids.add(int64(id))
 	}
-	sos := a.Kind == presence.SOSAlert
+	sos := a.Kind == model.SOSAlert
 	subscriptions := "FROM push_subscription s WHERE s.user " + db.among("SELECT id FROM batch")
 	if !browsers {
 		subscriptions += " AND " + isNtfyTopic
@@ -44,7 +45,7 @@ func (db *DB) QueuePushTest(ctx context.Context, user presence.UserID, now prese
 		if err != nil {
 			return err
 		}
-		return tx.notify(&presence.Alert{Kind: presence.TestAlert, User: u.Public, TS: now}, user, []presence.UserID{user})
+		return tx.notify(&model.Alert{Kind: model.TestAlert, User: u.Public, TS: now}, user, []presence.UserID{user})
 	})
 }
 

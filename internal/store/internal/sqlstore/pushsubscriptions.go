@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kith-nearby/kith/internal/domain/notify"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -44,7 +45,7 @@ func (db *DB) AddPushSubscription(ctx context.Context, s store.PushSubscription,
 		}
 		if _, err := tx.ExecContext(ctx, deletePushSubscriptions+` AND id <> ?2 AND id NOT IN
 			(SELECT id FROM push_subscription WHERE user = ?1 AND id <> ?2 ORDER BY created DESC, id LIMIT ?3)`,
-			int64(s.User), s.ID, presence.MaxPushSubscriptions-1); err != nil {
+			int64(s.User), s.ID, model.MaxPushSubscriptions-1); err != nil {
 			return err
 		}
 		if _, err := tx.ExecContext(ctx, `INSERT INTO push_subscription (id, user, device, endpoint, p256dh, auth, created, service) VALUES (?, ?, ?, ?, ?, ?, ?, ?)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
@@ -102,10 +103,10 @@ func (r *replacer) replace(caller context.Context, friends []presence.PublicID) 
 	return nil
 }
 
-func (r *replacer) current() (map[presence.PublicID]*presence.Friendship, error) {
+func (r *replacer) current() (map[presence.PublicID]*model.Friendship, error) {
 	var list []friend
 	err := readAll(r.ctx, r.tx.Tx, r.tx.db.readFriends(r.user.ID, &list))
-	all := make(map[presence.PublicID]*presence.Friendship, len(list))
+	all := make(map[presence.PublicID]*model.Friendship, len(list))
 	for i := range list {
 		all[list[i].Public] = &list[i].Friendship
 	}
@@ -113,13 +114,13 @@ func (r *replacer) current() (map[presence.PublicID]*presence.Friendship, error)
 }
 
 // remove is pair.end for many friends.
-func (r *replacer) remove(friends map[presence.PublicID]*presence.Friendship, ids batch) {
+func (r *replacer) remove(friends map[presence.PublicID]*model.Friendship, ids batch) {
 	for _, f := range friends {
 		r.tx.keep(r.user.ID, f.Friend, f.Mine)
 		r.tx.keep(f.Friend, r.user.ID, f.Theirs)
 		other, rev := store.UserRef{ID: f.Friend, Public: f.Public}, r.tx.nextRev()
 		r.log(store.Separate, other, store.Outcome{
-			Ended: true, Was: presence.Friends, Is: presence.Unrelated, BackWas: presence.Friends, BackIs: presence.Unrelated,
+			Ended: true, Was: model.Friends, Is: model.Unrelated, BackWas: model.Friends, BackIs: model.Unrelated,
 			A: endedWith(other, rev), B: endedWith(r.user, rev),
 		})
 	}
@@ -145,7 +146,7 @@ func (r *replacer) add(names []presence.PublicID, candidates map[presence.Public
 			r.Skipped = append(r.Skipped, name)
 			continue
 		}
-		unrelated := p.asked+p.wasAsked == 0 && p.prospect.kept == [2]presence.Share{} && !p.prospect.greeted
+		unrelated := p.asked+p.wasAsked == 0 && p.prospect.kept == [2]model.Share{} && !p.prospect.greeted
 		restoring := r.restores && p.prospect.removed
 		if restoring {
 			p.prospect.removed = false // the records of the whole list are deleted at once

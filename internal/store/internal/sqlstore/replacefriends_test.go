@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,8 +18,8 @@ func TestReplaceFriends_VerifiesTheListThatFriendsReturns(t *testing.T) {
 		require.NoError(t, err)
 		read, err := c.db.Friends(t.Context(), u.me)
 		require.NoError(t, err)
-		var verified map[presence.PublicID]*presence.Friendship
-		ctx := fence.Require(t.Context(), func(friends map[presence.PublicID]*presence.Friendship) bool {
+		var verified map[presence.PublicID]*model.Friendship
+		ctx := fence.Require(t.Context(), func(friends map[presence.PublicID]*model.Friendship) bool {
 			verified = friends
 			return false
 		})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/internal/domain/notify"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -151,7 +152,7 @@ func (p *pair) notifyGreeting(c *conversation, accepted bool) error {
 	if c.muted {
 		return nil
 	}
-	a := &presence.Alert{Kind: notify.GreetingAlert, User: presence.PublicID(c.ID), On: accepted, TS: p.now, Place: presence.PlaceID(c.ID), Name: c.Name}
+	a := &model.Alert{Kind: notify.GreetingAlert, User: presence.PublicID(c.ID), On: accepted, TS: p.now, Place: model.PlaceID(c.ID), Name: c.Name}
 	if c.Accepted() {
 		a.User = c.User
 	}

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/internal/domain/notify"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // notifyRequest tells b of a's new request. A row of choice records that for choiceRetention, so
@@ -21,6 +21,6 @@ func (p *pair) notifyRequest() error {
 		return nil
 	}
 	return alerting(scope{}, store.AlertRules{Now: p.now, Push: true}, nil, nil, func(tx *alertTx) error {
-		return tx.notify(&presence.Alert{Kind: notify.RequestAlert, User: p.a.Public, TS: p.now}, p.a.ID, first)
+		return tx.notify(&model.Alert{Kind: notify.RequestAlert, User: p.a.Public, TS: p.now}, p.a.ID, first)
 	}).do(p.ctx, p.tx)
 }

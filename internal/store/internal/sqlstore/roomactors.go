@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,7 +16,7 @@ const actorFence = "room = ?1 AND version <= ?3 AND EXISTS (SELECT 1 FROM room W
 func actorVersion(tenure, seq uint64) int64 { return int64(tenure<<32 + seq) }
 
 // ForgetErased implements store.RoomActors.
-func (db *DB) ForgetErased(ctx context.Context, key presence.RoomKey, user presence.PublicID) error {
+func (db *DB) ForgetErased(ctx context.Context, key model.RoomKey, user presence.PublicID) error {
 	return db.backend.Write(ctx, Write{Lock: OneRow}, execOnly(
 		"DELETE FROM room_erased WHERE room = ? AND public = ?", int64(key), string(user)))
 }
@@ -27,7 +28,7 @@ const selectDueRooms = `SELECT r.id, r.public, r.kind, due.erased FROM (
 	) due CROSS JOIN room r WHERE r.id = due.room AND r.until > ?1 AND r.id > ?3 ORDER BY r.id, due.erased LIMIT ?4`
 
 // DueRooms implements store.RoomActors.
-func (db *DB) DueRooms(ctx context.Context, now, endsBy presence.Millis, after presence.RoomKey, limit int) (all []store.DueRoom, err error) {
+func (db *DB) DueRooms(ctx context.Context, now, endsBy presence.Millis, after model.RoomKey, limit int) (all []store.DueRoom, err error) {
 	return readRows(ctx, db, func(r *store.DueRoom) []any {
 		return []any{&r.Key, &r.ID, &r.Kind, &r.Erased}
 	}, selectDueRooms, int64(now), int64(endsBy), int64(after), limit)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -29,7 +30,7 @@ func (db *DB) selectRestricting() string {
 
 // SomeRoomMembers is RoomMembers for the given members and viewers, and for the members who show
 // less to one of the viewers than to everybody. Its cost does not depend on the size of the room.
-func (db *DB) SomeRoomMembers(ctx context.Context, key presence.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]presence.RoomMember, error) {
+func (db *DB) SomeRoomMembers(ctx context.Context, key model.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]model.RoomMember, error) {
 	return db.readMembers(ctx, key, nil, now, func(ctx context.Context, tx Tx, rows *[]memberRow) error {
 		users := slices.Concat(members, viewers)
 		if len(viewers) > 0 {
@@ -48,8 +49,8 @@ func (db *DB) SomeRoomMembers(ctx context.Context, key presence.RoomKey, members
 
 // noteRenamed has the rooms from which a user is absent read that user's entry again.
 func noteRenamed(ctx context.Context, tx Tx, user presence.UserID) error {
-	var rooms []presence.RoomKey
-	err := readAll(ctx, tx, collect(&rooms, func(key *presence.RoomKey) []any { return []any{key} },
+	var rooms []model.RoomKey
+	err := readAll(ctx, tx, collect(&rooms, func(key *model.RoomKey) []any { return []any{key} },
 		"SELECT room FROM stay WHERE user = ? AND here = 0", int64(user)))
 	if len(rooms) > 0 {
 		logChange(tx, store.Change{Withdrawal: &store.Withdrawal{User: user, Rooms: rooms}})

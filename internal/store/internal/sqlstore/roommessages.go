@@ -4,12 +4,13 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // RoomMessages implements store.KeptRooms. It omits the messages of banned authors, which release 0.6
 // and a restore do not delete.
-func (db *DB) RoomMessages(ctx context.Context, key presence.RoomKey) (all []*presence.RoomMessage, err error) {
+func (db *DB) RoomMessages(ctx context.Context, key model.RoomKey) (all []*presence.RoomMessage, err error) {
 	banned := map[string]bool{}
 	err = db.readBatch(ctx, Query{
 		"SELECT n, coalesce(user, 0), public, name, ts, key, text, data FROM room_message WHERE room = ? ORDER BY n",
@@ -35,7 +36,7 @@ func (db *DB) RoomMessages(ctx context.Context, key presence.RoomKey) (all []*pr
 
 // SaveRoomMessages implements store.KeptRooms. The lock on the room's row orders it with ServeRoom,
 // so a new tenure reads all that an earlier one has confirmed. Activity only excludes erasures.
-func (db *DB) SaveRoomMessages(ctx context.Context, key presence.RoomKey, tenure uint64, all []*presence.RoomMessage, oldest uint64) (latest uint64, err error) {
+func (db *DB) SaveRoomMessages(ctx context.Context, key model.RoomKey, tenure uint64, all []*presence.RoomMessage, oldest uint64) (latest uint64, err error) {
 	err = db.backend.Write(ctx, Write{Lock: Activity}, func(ctx context.Context, tx Tx) error {
 		if err := tx.QueryRowContext(ctx, "UPDATE room SET tenure = tenure WHERE id = ? RETURNING tenure", int64(key)).Scan(&latest); err != nil || latest != tenure {
 			return found(err)

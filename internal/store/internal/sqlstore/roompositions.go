@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/roompos"
 	"github.com/kith-nearby/kith/internal/domain/visibility"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -17,20 +18,20 @@ import (
 
 // withdrawal is a change of who may see a user's stored positions.
 type withdrawal struct {
-	user, viewer presence.UserID  // viewer 0 = everybody
-	room         presence.RoomKey // 0 = all
+	user, viewer presence.UserID // viewer 0 = everybody
+	room         model.RoomKey   // 0 = all
 	rev          uint64
 	forGood      bool // the viewer never sees a position from before rev
 }
 
 // apply logs w for the user's actor and rooms. It writes at once, so a member must not refuse afterwards.
 func (w withdrawal) apply(ctx context.Context, tx Tx) error {
-	var rooms []presence.RoomKey
-	if err := readAll(ctx, tx, collect(&rooms, func(key *presence.RoomKey) []any { return []any{key} },
+	var rooms []model.RoomKey
+	if err := readAll(ctx, tx, collect(&rooms, func(key *model.RoomKey) []any { return []any{key} },
 		"SELECT s.room FROM stay s JOIN room r ON r.id = s.room WHERE s.user = ? AND r.keep = 1", int64(w.user))); err != nil {
 		return err
 	}
-	rooms = slices.DeleteFunc(rooms, func(key presence.RoomKey) bool { return w.room != 0 && key != w.room })
+	rooms = slices.DeleteFunc(rooms, func(key model.RoomKey) bool { return w.room != 0 && key != w.room })
 	if len(rooms) == 0 || w.user.Guest() {
 		return nil
 	}
@@ -49,8 +50,8 @@ func (w withdrawal) apply(ctx context.Context, tx Tx) error {
 }
 
 // lifts reports whether is shows more than was did at some time.
-func (is newShare) lifts(was presence.Share) bool {
-	return is.interrupted || is.Mode < sharing(was, presence.Share{}).ModeOf(visibility.Earliest, was.Until)
+func (is newShare) lifts(was model.Share) bool {
+	return is.interrupted || is.Mode < sharing(was, model.Share{}).ModeOf(visibility.Earliest, was.Until)
 }
 
 // hidden reports whether blocks hide a from b in rooms, and b from a; see selectCurbs.
@@ -62,11 +63,11 @@ func (p *pair) hidden() [2]bool {
 
 // withdraw follows an operation on the pair. before is what hidden returned before it.
 func (p *pair) withdraw(before [2]bool, out *store.Outcome) error {
-	users, shares := [2]presence.UserID{p.a.ID, p.b.ID}, [2]presence.Share{out.A.Mine, out.B.Mine}
+	users, shares := [2]presence.UserID{p.a.ID, p.b.ID}, [2]model.Share{out.A.Mine, out.B.Mine}
 	// A friend is exempt from the restrictions of their inviters.
 	exemption := p.invited && (out.Became || out.Ended)
 	for i, hidden := range p.hidden() {
-		restrictedFriend := out.Became && shares[i] != presence.Share{}
+		restrictedFriend := out.Became && shares[i] != model.Share{}
 		// Even if b's block already hides a, the block by a is new to those whom b has invited.
 		ownBlock := i == 0 && p.blocks != 0
 		if hidden == before[i] && !restrictedFriend && !ownBlock && !exemption {
@@ -84,9 +85,9 @@ func (p *pair) withdraw(before [2]bool, out *store.Outcome) error {
 }
 
 // SaveRoomPositions implements store.KeptRooms.
-func (db *DB) SaveRoomPositions(ctx context.Context, all []*presence.KeptPosition) error {
-	user := func(p *presence.KeptPosition) presence.UserID { return p.User }
-	return writeByUser(ctx, db, Write{Lock: Owners, Background: true}, all, user, func(ctx context.Context, tx Tx, some []*presence.KeptPosition) error {
+func (db *DB) SaveRoomPositions(ctx context.Context, all []*model.KeptPosition) error {
+	user := func(p *model.KeptPosition) presence.UserID { return p.User }
+	return writeByUser(ctx, db, Write{Lock: Owners, Background: true}, all, user, func(ctx context.Context, tx Tx, some []*model.KeptPosition) error {
 		rows, err := db.newestPositions(ctx, tx, some)
 		if err != nil || len(rows) == 0 {
 			return err
@@ -102,7 +103,7 @@ func (db *DB) SaveRoomPositions(ctx context.Context, all []*presence.KeptPositio
 
 // newestPositions returns the rows for those of all that are not older than the stored ones. A
 // later session can have an older fix, which another device has taken.
-func (db *DB) newestPositions(ctx context.Context, tx Tx, all []*presence.KeptPosition) (rows batch, err error) {
+func (db *DB) newestPositions(ctx context.Context, tx Tx, all []*model.KeptPosition) (rows batch, err error) {
 	var keys batch
 	for _, p := range all {
 		keys.add(int64(p.Room), int64(p.User))
@@ -127,12 +128,12 @@ func (db *DB) newestPositions(ctx context.Context, tx Tx, all []*presence.KeptPo
 
 // memberRow is a stay with its stored position, and its user's share with everyone.
 type memberRow struct {
-	presence.RoomMember
+	model.RoomMember
 	since     uint64
 	taken     presence.Millis
 	fix, cell string
 	color     string
-	all       presence.Share
+	all       model.Share
 }
 
 func (m *memberRow) fields() []any {
@@ -146,11 +147,11 @@ const selectMembers = "SELECT " + stayColumns + `, s.here <> 0, s.since, coalesc
 	WHERE `
 
 // allowed returns the most that a share allows of the stored position, and notes when the share ends.
-func (m *memberRow) allowed(share presence.Share, now presence.Millis) presence.Mode {
+func (m *memberRow) allowed(share model.Share, now presence.Millis) presence.Mode {
 	if share.Until > now {
 		m.Until = min(cmp.Or(m.Until, share.Until), share.Until)
 	}
-	return visibility.Pair{Limits: []presence.Share{share}}.ModeOf(m.taken, now)
+	return visibility.Pair{Limits: []model.Share{share}}.ModeOf(m.taken, now)
 }
 
 // decode fills in what everybody may see, and reports whether there is anything.
@@ -187,7 +188,7 @@ func (db *DB) selectKeptCurbs() string {
 }
 
 // RoomMembers implements store.KeptRooms.
-func (db *DB) RoomMembers(ctx context.Context, key presence.RoomKey, peers map[presence.UserID]uint64, now presence.Millis) ([]presence.RoomMember, error) {
+func (db *DB) RoomMembers(ctx context.Context, key model.RoomKey, peers map[presence.UserID]uint64, now presence.Millis) ([]model.RoomMember, error) {
 	return db.readMembers(ctx, key, peers, now, func(ctx context.Context, tx Tx, rows *[]memberRow) error {
 		return readAll(ctx, tx, collect(rows, (*memberRow).fields,
 			selectMembers+"s.room = ? ORDER BY s.here DESC, s.role DESC, s.visit DESC, s.user LIMIT ?", int64(key), store.MaxListed))
@@ -195,9 +196,9 @@ func (db *DB) RoomMembers(ctx context.Context, key presence.RoomKey, peers map[p
 }
 
 // readMembers completes the rows that find selects with what each viewer may see.
-func (db *DB) readMembers(ctx context.Context, key presence.RoomKey, peers map[presence.UserID]uint64, now presence.Millis,
+func (db *DB) readMembers(ctx context.Context, key model.RoomKey, peers map[presence.UserID]uint64, now presence.Millis,
 	find func(context.Context, Tx, *[]memberRow) error,
-) ([]presence.RoomMember, error) {
+) ([]model.RoomMember, error) {
 	var rows []memberRow
 	err := db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
 		if err := find(ctx, tx, &rows); err != nil {
@@ -215,7 +216,7 @@ func (db *DB) readMembers(ctx context.Context, key presence.RoomKey, peers map[p
 		if len(ids) == 0 {
 			return nil
 		}
-		var direct, inherited []presence.Curb
+		var direct, inherited []model.Curb
 		list := ids.json()
 		if err := readAll(ctx, tx,
 			collect(&direct, curbFields, db.selectKeptCurbs(), list, int64(key), int64(presence.None)),
@@ -232,7 +233,7 @@ func (db *DB) readMembers(ctx context.Context, key presence.RoomKey, peers map[p
 		}
 		return nil
 	})
-	all := make([]presence.RoomMember, len(rows))
+	all := make([]model.RoomMember, len(rows))
 	for i := range rows {
 		all[i] = rows[i].RoomMember
 		all[i].Card = &presence.Card{Name: rows[i].Name, Color: rows[i].color}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -62,7 +63,7 @@ func (db *DB) SaveRoomFault(ctx context.Context, f roomactor.Fault) error {
 }
 
 // InspectRoomActor returns the size of the state, the deadline and the last failure. ErrNotFound.
-func (db *DB) InspectRoomActor(ctx context.Context, key presence.RoomKey) (size int, wake presence.Millis, f roomactor.Fault, err error) {
+func (db *DB) InspectRoomActor(ctx context.Context, key model.RoomKey) (size int, wake presence.Millis, f roomactor.Fault, err error) {
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
 		return found(tx.QueryRowContext(ctx, "SELECT coalesce(length(state), 0), wake, failed, cause, failure FROM room_actor WHERE room = ?",
 			int64(key)).Scan(&size, &wake, &f.At, &f.Cause, &f.Text))
@@ -118,7 +119,7 @@ func (r *roomTx) checkTenure(t fence.Tenure) error {
 
 // noteMentions follows the insertion of m. It deletes m again if it is about a user who does not
 // exist, since the erasure may have come first.
-func noteMentions(writes *loggedTx, key presence.RoomKey, m *presence.RoomMessage) {
+func noteMentions(writes *loggedTx, key model.RoomKey, m *presence.RoomMessage) {
 	for _, user := range m.About {
 		if user.Guest() { // guests are never erased
 			continue
@@ -132,13 +133,13 @@ func noteMentions(writes *loggedTx, key presence.RoomKey, m *presence.RoomMessag
 
 // notePruned precedes the deletion of the messages below oldest. Erasures and kicks leave gaps too,
 // so the numbers alone do not show whether a replay is complete.
-func notePruned(writes *loggedTx, key presence.RoomKey, oldest uint64) {
+func notePruned(writes *loggedTx, key model.RoomKey, oldest uint64) {
 	writes.later(`UPDATE room SET pruned = coalesce((SELECT max(n) FROM room_message WHERE room = ?1 AND n < ?2 AND public NOT LIKE '#%'), pruned)
 		WHERE id = ?1 AND kind <> '' AND keep <> 0`, int64(key), int64(oldest))
 }
 
 // selectMentions fills in About of the messages that an earlier query of its batch has read.
-func selectMentions(key presence.RoomKey, all *[]*presence.RoomMessage) Query {
+func selectMentions(key model.RoomKey, all *[]*presence.RoomMessage) Query {
 	return Query{"SELECT m.n, u.public FROM room_mention m JOIN user u ON u.id = m.user WHERE m.room = ?", []any{int64(key)}, func(row Row) error {
 		var n uint64
 		var user presence.PublicID

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,7 +21,7 @@ type refereed interface {
 	ResumeRoomActor(context.Context, roomactor.Load) (roomactor.Loaded, error)
 	UpdateRoomActor(context.Context, roomactor.Save) error
 	SaveRoomFault(context.Context, roomactor.Fault) error
-	InspectRoomActor(context.Context, presence.RoomKey) (int, presence.Millis, roomactor.Fault, error)
+	InspectRoomActor(context.Context, model.RoomKey) (int, presence.Millis, roomactor.Fault, error)
 	ClaimEndedRoom(ctx context.Context, kind string, endedBy, now, until presence.Millis) (roomactor.Ended, error)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/consent"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
@@ -16,7 +17,7 @@ import (
 type roomTx struct {
 	ctx  context.Context
 	tx   Tx
-	room presence.Room
+	room model.Room
 }
 
 const (
@@ -25,11 +26,11 @@ const (
 	selectSpots = "SELECT key, name, lat, lng FROM spot WHERE room = ? ORDER BY key"
 )
 
-func roomFields(m *presence.Room) []any {
+func roomFields(m *model.Room) []any {
 	return []any{&m.Key, &m.ID, &m.Name, &m.Owner, &m.Open, &m.Capacity, &m.Created, &m.Until, &m.Rev, &m.Keep, &m.Kind}
 }
 
-func spotFields(s *presence.Spot) []any { return []any{&s.Key, &s.Name, &s.At.Lat, &s.At.Lng} }
+func spotFields(s *model.Spot) []any { return []any{&s.Key, &s.Name, &s.At.Lat, &s.At.Lng} }
 
 const (
 	byKey = "id = ?1"
@@ -136,7 +137,7 @@ func (r *roomTx) membersOnly(by presence.UserID) error {
 }
 
 // CreateRoom implements store.Rooms.
-func (db *DB) CreateRoom(ctx context.Context, n store.NewRoom, now presence.Millis) (room presence.Room, stay presence.Stay, err error) {
+func (db *DB) CreateRoom(ctx context.Context, n store.NewRoom, now presence.Millis) (room model.Room, stay model.Stay, err error) {
 	unasked := consent.Missing(ctx)
 	err = db.change(ctx, ofUsers(n.Owner).andName(string(n.ID)), func(ctx context.Context, tx Tx) error {
 		r := roomTx{ctx: ctx, tx: tx}
@@ -150,7 +151,7 @@ func (db *DB) CreateRoom(ctx context.Context, n store.NewRoom, now presence.Mill
 		if err != nil {
 			return err
 		}
-		if owned >= presence.MaxRooms {
+		if owned >= model.MaxRooms {
 			return store.ErrTooMany
 		}
 		if err := r.mayStay(n.Owner, now); err != nil {
@@ -223,7 +224,7 @@ func (r *roomTx) remove(key int64) error {
 }
 
 // ChangeRoom implements store.Rooms.
-func (db *DB) ChangeRoom(ctx context.Context, id presence.RoomID, by presence.UserID, c store.RoomChange, now presence.Millis) (room presence.Room, err error) {
+func (db *DB) ChangeRoom(ctx context.Context, id presence.RoomID, by presence.UserID, c store.RoomChange, now presence.Millis) (room model.Room, err error) {
 	err = db.inRoom(ctx, ofUsers(), "public = ?1", string(id), now, func(r *roomTx) error {
 		if err := r.owned(by); err != nil {
 			return err
@@ -251,7 +252,7 @@ func set[T any](v *T, to *T) {
 }
 
 // SetSpot implements store.Rooms.
-func (db *DB) SetSpot(ctx context.Context, id presence.RoomID, by presence.UserID, s presence.Spot, remove bool, now presence.Millis) (room presence.Room, err error) {
+func (db *DB) SetSpot(ctx context.Context, id presence.RoomID, by presence.UserID, s model.Spot, remove bool, now presence.Millis) (room model.Room, err error) {
 	err = db.inRoom(ctx, ofUsers(), "public = ?1", string(id), now, func(r *roomTx) error {
 		if err := r.membersOnly(by); err != nil {
 			return err
@@ -271,12 +272,12 @@ func (db *DB) SetSpot(ctx context.Context, id presence.RoomID, by presence.UserI
 	return room, err
 }
 
-func (r *roomTx) putSpot(s presence.Spot) error {
+func (r *roomTx) putSpot(s model.Spot) error {
 	others, err := r.count("SELECT count(*) FROM spot WHERE room = ? AND key <> ?", r.key(), s.Key)
 	if err != nil {
 		return err
 	}
-	if others >= presence.MaxSpots {
+	if others >= model.MaxSpots {
 		return store.ErrFull
 	}
 	return r.exec(`INSERT INTO spot (room, key, lat, lng, name) VALUES (?, ?, ?, ?, ?)
@@ -284,7 +285,7 @@ func (r *roomTx) putSpot(s presence.Spot) error {
 }
 
 // CloseRoom implements store.Rooms.
-func (db *DB) CloseRoom(ctx context.Context, id presence.RoomID, by presence.UserID, now presence.Millis) (key presence.RoomKey, err error) {
+func (db *DB) CloseRoom(ctx context.Context, id presence.RoomID, by presence.UserID, now presence.Millis) (key model.RoomKey, err error) {
 	err = db.inRoom(ctx, ofUsers(), "public = ?1", string(id), now, func(r *roomTx) error {
 		if err := r.owned(by); err != nil {
 			return err
@@ -304,7 +305,7 @@ func (db *DB) EndRooms(ctx context.Context, now presence.Millis, limit int) (n i
 		return 0, err
 	}
 	return len(keys), task.Each(keys, fanOut, func(key int64) error {
-		return db.update(ctx, ofRoom(presence.RoomKey(key)).searching(usersInRoom, key), func(ctx context.Context, tx Tx) error {
+		return db.update(ctx, ofRoom(model.RoomKey(key)).searching(usersInRoom, key), func(ctx context.Context, tx Tx) error {
 			r := roomTx{ctx: ctx, tx: tx}
 			if still, err := r.count("SELECT count(*) FROM ("+ended+" AND id = ?3) r", int64(now), int64(now-overdueFor), key); still == 0 {
 				return err
@@ -315,7 +316,7 @@ func (db *DB) EndRooms(ctx context.Context, now presence.Millis, limit int) (n i
 }
 
 // ServeRoom implements store.Served.
-func (db *DB) ServeRoom(ctx context.Context, key presence.RoomKey, now presence.Millis) (room presence.Room, tenure uint64, err error) {
+func (db *DB) ServeRoom(ctx context.Context, key model.RoomKey, now presence.Millis) (room model.Room, tenure uint64, err error) {
 	err = db.update(ctx, ofRoom(key), func(ctx context.Context, tx Tx) error {
 		r := roomTx{ctx: ctx, tx: tx}
 		if err := tx.QueryRowContext(ctx, "UPDATE room SET tenure = tenure + 1 WHERE id = ? AND until > ? RETURNING "+roomColumns+", tenure", int64(key), int64(now)).

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -47,7 +48,7 @@ func insertSignIn(ctx context.Context, tx Tx, user presence.UserID, invite store
 	return err
 }
 
-func selectSignIn(ctx context.Context, q Queryer, invite store.Secret, now presence.Millis) (user presence.UserID, s presence.SignIn, err error) {
+func selectSignIn(ctx context.Context, q Queryer, invite store.Secret, now presence.Millis) (user presence.UserID, s model.SignIn, err error) {
 	var suspended bool
 	err = q.QueryRowContext(ctx, `SELECT u.id, u.public, u.name, s.expires, u.suspended FROM sign_in s JOIN user u ON u.id = s.user
 		WHERE s.hash = ? AND s.expires > ?`, hexHash(invite), int64(now)).Scan(&user, &s.User, &s.Name, &s.Expires, &suspended)
@@ -58,7 +59,7 @@ func selectSignIn(ctx context.Context, q Queryer, invite store.Secret, now prese
 }
 
 // SignIn implements store.SignIns.
-func (db *DB) SignIn(ctx context.Context, invite store.Secret, now presence.Millis) (s presence.SignIn, err error) {
+func (db *DB) SignIn(ctx context.Context, invite store.Secret, now presence.Millis) (s model.SignIn, err error) {
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
 		_, s, err = selectSignIn(ctx, tx, invite, now)
 		return err
@@ -67,7 +68,7 @@ func (db *DB) SignIn(ctx context.Context, invite store.Secret, now presence.Mill
 }
 
 // RedeemSignIn implements store.SignIns. If the user created the invite, their other browsers are notified.
-func (db *DB) RedeemSignIn(ctx context.Context, invite, key store.Secret, device presence.DeviceID, now presence.Millis) (k presence.DeviceKey, err error) {
+func (db *DB) RedeemSignIn(ctx context.Context, invite, key store.Secret, device model.DeviceID, now presence.Millis) (k model.DeviceKey, err error) {
 	invited := ofUsers().searching("SELECT user, 0 FROM sign_in WHERE hash = ?", hexHash(invite))
 	err = db.notifying(ctx, invited, now, func(tx *alertTx) error {
 		user, s, err := selectSignIn(tx.ctx, tx, invite, now)
@@ -81,18 +82,18 @@ func (db *DB) RedeemSignIn(ctx context.Context, invite, key store.Secret, device
 		if err := tx.QueryRowContext(tx.ctx, "DELETE FROM sign_in WHERE hash = ? RETURNING CASE WHEN issuer IS NOT NULL AND inviter IS NULL THEN 1 ELSE 0 END", hexHash(invite)).Scan(&own); err != nil {
 			return err
 		}
-		k = presence.DeviceKey{User: user, Public: s.User, Device: device, Browser: true, Created: now, LastSeen: now}
+		k = model.DeviceKey{User: user, Public: s.User, Device: device, Browser: true, Created: now, LastSeen: now}
 		if err := insertNumbered(tx.ctx, tx, &k, key); err != nil || own == 0 {
 			return err
 		}
 		logChange(tx.loggedTx, store.Change{SignedIn: user})
-		return tx.notify(&presence.Alert{Kind: presence.SignInAlert, User: s.User, TS: now, Name: string(k.Device)}, user, []presence.UserID{user})
+		return tx.notify(&model.Alert{Kind: model.SignInAlert, User: s.User, TS: now, Name: string(k.Device)}, user, []presence.UserID{user})
 	})
 	return k, err
 }
 
 // insertNumbered stores a key, and appends a number to its name if that is taken.
-func insertNumbered(ctx context.Context, tx Tx, k *presence.DeviceKey, key store.Secret) error {
+func insertNumbered(ctx context.Context, tx Tx, k *model.DeviceKey, key store.Secret) error {
 	existing, err := ScanRows(ctx, tx, keyFields, selectKeys("k.user = ?"), int64(k.User))
 	if err != nil {
 		return err
@@ -101,7 +102,7 @@ func insertNumbered(ctx context.Context, tx Tx, k *presence.DeviceKey, key store
 		if err := insertKey(ctx, tx, *k, key, existing); !errors.Is(err, store.ErrTaken) {
 			return err
 		}
-		k.Device = presence.DeviceID(fmt.Sprintf("%.*s %d", presence.MaxIDLength-len(" 99"), name, n))
+		k.Device = model.DeviceID(fmt.Sprintf("%.*s %d", presence.MaxIDLength-len(" 99"), name, n))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -25,13 +26,13 @@ func (s *sosRow) told() (modes map[presence.UserID]presence.Mode) {
 }
 
 // alert returns the SOS as a friend with a mode may see it.
-func (s *sosRow) alert(user presence.PublicID, mode presence.Mode) *presence.Alert {
-	a := &presence.Alert{Kind: presence.SOSAlert, User: user, On: true, TS: s.since, Since: s.since, Pressed: s.pressed, Precision: mode}
+func (s *sosRow) alert(user presence.PublicID, mode presence.Mode) *model.Alert {
+	a := &model.Alert{Kind: model.SOSAlert, User: user, On: true, TS: s.since, Since: s.since, Pressed: s.pressed, Precision: mode}
 	locate(a, s.storedFor(mode, user))
 	return a
 }
 
-func locate(a *presence.Alert, p *presence.Position) {
+func locate(a *model.Alert, p *presence.Position) {
 	if p != nil {
 		if a.Located, a.At, a.TS = true, p.At, p.TS; p.Accuracy > 0 {
 			a.Accuracy = p.Accuracy
@@ -40,7 +41,7 @@ func locate(a *presence.Alert, p *presence.Position) {
 }
 
 // withLastKnown gives an SOS without a position the last one that its sender has shared with the viewer.
-func withLastKnown(a presence.Alert, last *presence.Position) *presence.Alert {
+func withLastKnown(a model.Alert, last *presence.Position) *model.Alert {
 	if last != nil {
 		locate(&a, last)
 		a.Precision = last.Precision
@@ -55,9 +56,9 @@ func (tx *alertTx) readSOS(user presence.UserID) (s sosRow, err error) {
 }
 
 // SetSOS implements store.Alerts.
-func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.AlertRules) (friends int, err error) {
+func (db *DB) SetSOS(ctx context.Context, o *model.Observation, rules store.AlertRules) (friends int, err error) {
 	call := *o
-	call.Kind, o = presence.SOSAlert, &call
+	call.Kind, o = model.SOSAlert, &call
 	c := choice{caller: ctx, user: o.User, topic: sosTopic, protective: o.On}
 	ahead, err := db.readAhead(ctx, o)
 	if err != nil {
@@ -67,7 +68,7 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 	if v := ahead[o]; v != nil {
 		users = append(users, v.ids(func(*friend) bool { return true })...)
 	}
-	err = db.submit(c.context(), alerting(ofUsers(users...), rules, []*presence.Observation{o}, ahead, func(tx *alertTx) error {
+	err = db.submit(c.context(), alerting(ofUsers(users...), rules, []*model.Observation{o}, ahead, func(tx *alertTx) error {
 		a, err := tx.audience(o)
 		if err != nil {
 			return err
@@ -87,7 +88,7 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 		}
 		pressed := tx.Now - presence.Millis(fence.ChoiceOf(ctx).Age.Milliseconds())
 		switch {
-		case on && o.On && pressed-max(was.since, was.pressed) < presence.SOSRepeat:
+		case on && o.On && pressed-max(was.since, was.pressed) < model.SOSRepeat:
 			if err := tx.spreadSOS(&a, o, was, false); err != nil {
 				return err
 			}
@@ -108,14 +109,14 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 		if err != nil {
 			return err
 		}
-		return tx.publish(&presence.Alert{Kind: presence.SOSAlert, User: a.public, On: o.On, TS: tx.Now}, o.User, a.rev)
+		return tx.publish(&model.Alert{Kind: model.SOSAlert, User: a.public, On: o.On, TS: tx.Now}, o.User, a.rev)
 	}))
 	return friends, err
 }
 
 // noteSender stores the device that has started or repeated an SOS. The user's actor learns it
 // from the watchlist, on whichever node it runs now or starts later.
-func (tx *alertTx) noteSender(o *presence.Observation) error {
+func (tx *alertTx) noteSender(o *model.Observation) error {
 	if o.On {
 		const update = "UPDATE sos SET device = ?2, requested = ?3 WHERE user = ?1"
 		if _, err := tx.ExecContext(tx.ctx, update, int64(o.User), string(o.Device), int64(tx.Now)); err != nil {
@@ -126,7 +127,7 @@ func (tx *alertTx) noteSender(o *presence.Observation) error {
 	return err
 }
 
-func (tx *alertTx) moveSOS(o *presence.Observation) error {
+func (tx *alertTx) moveSOS(o *model.Observation) error {
 	was, err := tx.readSOS(o.User)
 	if err != nil {
 		return err
@@ -153,7 +154,7 @@ func later(stored string, p *presence.Position) string {
 }
 
 // movedBy returns the row with those positions of o that are not older than its own.
-func (s sosRow) movedBy(o *presence.Observation) sosRow {
+func (s sosRow) movedBy(o *model.Observation) sosRow {
 	is := s
 	is.fix, is.cell = s.fixAfter(o), later(s.cell, o.Cell)
 	if o.Fix == nil {
@@ -190,14 +191,14 @@ func differInCoarseness(a, b *presence.Position) bool {
 
 // spreadSOS stores an SOS with the positions of o. It tells the friends whose share or position
 // of it has changed, so `area` friends do not hear of single fixes. again notifies all anew.
-func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, again bool) error {
+func (tx *alertTx) spreadSOS(a *audience, o *model.Observation, was sosRow, again bool) error {
 	is := was.movedBy(o)
 	if again {
 		is.pressed, is.seenBy = tx.Now, ""
 	}
 	seen, waited := decodeFix(was.fix, a.public), was.waiting()
 	moved := [...]bool{presence.Exact: is.shownFix() != was.shownFix(), presence.Area: is.cell != was.cell}
-	var lifts []presence.Lift
+	var lifts []model.Lift
 	mayWithhold := is.mayWithhold()
 	if mayWithhold {
 		if err := readAll(tx.ctx, tx.Tx, readLifts(o.User, &lifts)); err != nil {
@@ -273,11 +274,11 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 		int64(o.User), int64(is.since), is.fix, is.cell, is.viewers, int64(is.pressed), is.seenBy); err != nil {
 		return err
 	}
-	return tx.notify(&presence.Alert{Kind: presence.SOSAlert, User: a.public, On: true, TS: max(is.since, is.pressed)}, o.User, notified)
+	return tx.notify(&model.Alert{Kind: model.SOSAlert, User: a.public, On: true, TS: max(is.since, is.pressed)}, o.User, notified)
 }
 
 // tellAreaOf sends alert with the cell of a fix to friends who have seen that fix.
-func (tx *alertTx) tellAreaOf(fix *presence.Position, alert *presence.Alert, to []presence.UserID) {
+func (tx *alertTx) tellAreaOf(fix *presence.Position, alert *model.Alert, to []presence.UserID) {
 	if len(to) > 0 {
 		locate(alert, fix.AsArea())
 		tx.tell(alert, to)
@@ -285,7 +286,7 @@ func (tx *alertTx) tellAreaOf(fix *presence.Position, alert *presence.Alert, to 
 }
 
 // tellSOS sends alert to some friends of the sender.
-func (tx *alertTx) tellSOS(a *audience, sender presence.UserID, alert *presence.Alert, to []presence.UserID) error {
+func (tx *alertTx) tellSOS(a *audience, sender presence.UserID, alert *model.Alert, to []presence.UserID) error {
 	if alert.Located || len(to) == 0 {
 		tx.tell(alert, to)
 		return nil
@@ -313,7 +314,7 @@ func (tx *alertTx) endSOS(a *audience, user presence.UserID, was sosRow) error {
 	if _, err := tx.ExecContext(tx.ctx, "DELETE FROM sos WHERE user = ?", int64(user)); err != nil {
 		return err
 	}
-	alert := &presence.Alert{Kind: presence.SOSAlert, User: a.public, TS: tx.Now}
+	alert := &model.Alert{Kind: model.SOSAlert, User: a.public, TS: tx.Now}
 	told := was.told()
 	to := a.ids(func(f *friend) bool {
 		_, knew := told[f.Friend]
@@ -333,11 +334,11 @@ func (db *DB) friendsInSOS() string {
 }
 
 // ActiveSOS implements store.Alerts.
-func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) (active []presence.Alert, err error) {
+func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) (active []model.Alert, err error) {
 	type row struct {
 		sosRow
 		user        store.UserRef
-		all, theirs presence.Share
+		all, theirs model.Share
 	}
 	rows, err := lookUp(ctx, db, func(r *row) []any {
 		return []any{
@@ -362,7 +363,7 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 			continue
 		}
 		if r.user.ID != viewer && r.mayWithhold() {
-			var lifts []presence.Lift
+			var lifts []model.Lift
 			if err := db.readBatch(ctx, readLifts(r.user.ID, &lifts)); err != nil {
 				return nil, err
 			}
@@ -378,7 +379,7 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 				return err
 			})
 		case !own && !a.Located:
-			var last []presence.Sighting
+			var last []model.Sighting
 			if last, err = db.lastKnown(ctx, viewer, 0, now, r.user.ID); len(last) > 0 && !isWithheldSighting(last[0]) {
 				a = withLastKnown(*a, last[0].Position)
 			}
@@ -407,10 +408,10 @@ func idField(id *presence.UserID) []any { return []any{id} }
 
 // withoutIdleSOS removes the SOS observations of users who have none. Every change of a share
 // causes one, and most need no lock. Of those for a user's new friends, the first tells all of them.
-func (db *DB) withoutIdleSOS(ctx context.Context, all []*presence.Observation) ([]*presence.Observation, error) {
+func (db *DB) withoutIdleSOS(ctx context.Context, all []*model.Observation) ([]*model.Observation, error) {
 	var ids batch
 	for _, o := range all {
-		if o.Kind == presence.SOSAlert {
+		if o.Kind == model.SOSAlert {
 			ids.add(int64(o.User))
 		}
 	}
@@ -420,9 +421,9 @@ func (db *DB) withoutIdleSOS(ctx context.Context, all []*presence.Observation) (
 	var active []presence.UserID
 	err := db.readBatch(ctx, collect(&active, idField, db.withBatch("id")+"SELECT user FROM sos WHERE user "+db.among("SELECT id FROM batch"), ids.json()))
 	befriended := map[presence.UserID]bool{}
-	return slices.DeleteFunc(slices.Clone(all), func(o *presence.Observation) bool {
+	return slices.DeleteFunc(slices.Clone(all), func(o *model.Observation) bool {
 		switch {
-		case o.Kind != presence.SOSAlert:
+		case o.Kind != model.SOSAlert:
 			return false
 		case !slices.Contains(active, o.User):
 			return true

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -13,14 +14,14 @@ func TestWhichCellOfAnSOSWinsATie(t *testing.T) {
 	const tick = presence.Millis(1_800_000_000_000)
 	home := geo.Point{Lat: 525_000_000, Lng: 134_000_000}
 	away := geo.Offset(home, 6000, 0)
-	observation := func(fix, cell geo.Point, taken presence.Millis) *presence.Observation {
-		return &presence.Observation{
+	observation := func(fix, cell geo.Point, taken presence.Millis) *model.Observation {
+		return &model.Observation{
 			Fix:  &presence.Position{At: fix, TS: tick + taken},
 			Cell: &presence.Position{At: presence.AreaGrid.Snap(cell), TS: tick, Precision: presence.Area},
 		}
 	}
 	for name, test := range map[string]struct {
-		stored, next *presence.Observation
+		stored, next *model.Observation
 	}{
 		"that of the later fix":             {observation(home, home, 10_000), observation(away, away, 40_000)},
 		"even if that fix was stored first": {observation(away, away, 40_000), observation(home, home, 10_000)},
@@ -35,8 +36,8 @@ func TestWhichCellOfAnSOSWinsATie(t *testing.T) {
 func TestTheCellOfAnSOSDoesNotDependOnWhoReadsHistoryFirst(t *testing.T) {
 	const tick = presence.Millis(1_800_000_000_000)
 	home := geo.Point{Lat: 525_000_000, Lng: 134_000_000}
-	fromHistory := func(fix, cell geo.Point, accuracy float32) *presence.Observation {
-		return &presence.Observation{
+	fromHistory := func(fix, cell geo.Point, accuracy float32) *model.Observation {
+		return &model.Observation{
 			Fix:  &presence.Position{At: fix, TS: tick + 60_000, Accuracy: 1500, State: presence.Offline},
 			Cell: &presence.Position{At: presence.AreaGrid.Snap(cell), TS: tick, Accuracy: accuracy, State: presence.Offline},
 		}

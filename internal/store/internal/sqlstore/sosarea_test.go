@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -23,15 +24,15 @@ func TestSOS_DoesNotGoBackWhenTheFirstAreaIsShared(t *testing.T) {
 			friendship, err := c.db.SetShare(ctx, u.me, u.friend, before, 0, nil)
 			require.NoError(t, err)
 			if before == presence.Exact {
-				last := presence.Sighting{Position: &presence.Position{At: earlier, TS: 2}, Heard: 2, Rev: friendship.Rev}
-				c.ok(c.db.SaveLastKnown(ctx, []*presence.LastKnown{{User: u.me, Taken: 2, Sightings: []presence.Sighting{last}}}))
+				last := model.Sighting{Position: &presence.Position{At: earlier, TS: 2}, Heard: 2, Rev: friendship.Rev}
+				c.ok(c.db.SaveLastKnown(ctx, []*model.LastKnown{{User: u.me, Taken: 2, Sightings: []model.Sighting{last}}}))
 			}
-			c.ok(alerts.SetSOS(ctx, &presence.Observation{User: u.me, On: true, Fix: &presence.Position{At: present, TS: rules.Now}}, rules))
+			c.ok(alerts.SetSOS(ctx, &model.Observation{User: u.me, On: true, Fix: &presence.Position{At: present, TS: rules.Now}}, rules))
 			c.ok(c.db.SetShare(ctx, u.me, u.friend, presence.Area, 0, nil))
 			from, err := log.LastChange(ctx)
 			require.NoError(t, err)
 
-			c.ok(alerts.Observe(ctx, []*presence.Observation{{Kind: presence.SOSAlert, User: u.me}}, rules))
+			c.ok(alerts.Observe(ctx, []*model.Observation{{Kind: model.SOSAlert, User: u.me}}, rules))
 
 			entries, _, err := log.Changes(ctx, from)
 			require.NoError(t, err)

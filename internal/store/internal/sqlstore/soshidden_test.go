@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -17,7 +18,7 @@ func TestSOS_ReachesFriendsWithoutAPositionDuringAHideFromEveryone(t *testing.T)
 	onBoth(t, func(t *testing.T, c *cleanup) {
 		ctx, alerts, log, rules := t.Context(), c.db, c.db, store.AlertRules{Now: 3000}
 		u := c.chooser()
-		describe := func(a *presence.Alert) string {
+		describe := func(a *model.Alert) string {
 			switch {
 			case !a.On:
 				return "ended"
@@ -51,10 +52,10 @@ func TestSOS_ReachesFriendsWithoutAPositionDuringAHideFromEveryone(t *testing.T)
 			require.Equal(t, [][]string{frames, atConnect}, [][]string{told, listed}, why)
 		}
 		spread := func(fix *presence.Position) {
-			c.ok(alerts.Observe(ctx, []*presence.Observation{{Kind: presence.SOSAlert, User: u.me, Fix: fix}}, rules))
+			c.ok(alerts.Observe(ctx, []*model.Observation{{Kind: model.SOSAlert, User: u.me, Fix: fix}}, rules))
 		}
 		press := func(on bool) int {
-			friends, err := alerts.SetSOS(ctx, &presence.Observation{User: u.me, On: on, Fix: fixAt(1000)}, rules)
+			friends, err := alerts.SetSOS(ctx, &model.Observation{User: u.me, On: on, Fix: fixAt(1000)}, rules)
 			require.NoError(t, err)
 			return friends
 		}
@@ -80,7 +81,7 @@ func TestSOS_ReachesFriendsWithoutAPositionDuringAHideFromEveryone(t *testing.T)
 		requireFriendGets(located, located, "the hide ends")
 		withAll(presence.None)
 		requireFriendGets(unlocated, unlocated, "a new hide withdraws the position")
-		rules.Now += presence.SOSRepeat
+		rules.Now += model.SOSRepeat
 		press(true)
 		requireFriendGets(unlocated, unlocated, "the SOS is repeated")
 		press(false)

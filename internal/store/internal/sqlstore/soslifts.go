@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -32,11 +33,11 @@ func (s *sosRow) mayWithhold() bool { return s.fromHistory() || s.waiting().Wait
 // sosViewer is a friend of the sender of an SOS.
 type sosViewer struct {
 	id       presence.UserID
-	all, one presence.Share // the sender's, with everyone and with this friend
+	all, one model.Share // the sender's, with everyone and with this friend
 }
 
 // withholds reports whether the position of the SOS is kept from v.
-func (s *sosRow) withholds(v sosViewer, lifts []presence.Lift, now presence.Millis) bool {
+func (s *sosRow) withholds(v sosViewer, lifts []model.Lift, now presence.Millis) bool {
 	mode := sharing(v.all, v.one).Mode(now)
 	p := s.storedFor(mode, "")
 	if p == nil {
@@ -46,12 +47,12 @@ func (s *sosRow) withholds(v sosViewer, lifts []presence.Lift, now presence.Mill
 	if current := p.State != presence.Offline && !replaced; current {
 		return false
 	}
-	for _, share := range []presence.Share{v.all, v.one} {
+	for _, share := range []model.Share{v.all, v.one} {
 		if expired := share.Mode > share.At(now); expired { // a job records that end later
-			lifts = append(slices.Clip(lifts), presence.Lift{Mode: share.Mode, At: share.Until})
+			lifts = append(slices.Clip(lifts), model.Lift{Mode: share.Mode, At: share.Until})
 		}
 	}
-	return slices.ContainsFunc(lifts, func(l presence.Lift) bool {
+	return slices.ContainsFunc(lifts, func(l model.Lift) bool {
 		applies := l.Room == 0 && (l.Viewer == 0 || l.Viewer == v.id)
 		return applies && l.Mode > mode && p.TS < l.At
 	})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -16,13 +17,13 @@ const withoutPosition = presence.None + 1
 
 // getsSOS reports whether an SOS reaches a friend. one is the sender's share with that friend.
 // A user who hides from everyone still wants help.
-func getsSOS(one presence.Share, now presence.Millis) bool {
-	return sharing(presence.Share{}, one).Mode(now) != presence.None
+func getsSOS(one model.Share, now presence.Millis) bool {
+	return sharing(model.Share{}, one).Mode(now) != presence.None
 }
 
 // sosMode is what a friend gets of an SOS, to which neither mutuality nor past restrictions apply.
 // all and one are the sender's shares with everyone and with this friend.
-func sosMode(all, one presence.Share, now presence.Millis) presence.Mode {
+func sosMode(all, one model.Share, now presence.Millis) presence.Mode {
 	mode := sharing(all, one).Mode(now)
 	if mode == presence.None && getsSOS(one, now) {
 		return withoutPosition
@@ -31,7 +32,7 @@ func sosMode(all, one presence.Share, now presence.Millis) presence.Mode {
 }
 
 // unlocatedAlert returns the SOS with nothing that depends on the sender's positions.
-func (s *sosRow) unlocatedAlert(user presence.PublicID) *presence.Alert {
+func (s *sosRow) unlocatedAlert(user presence.PublicID) *model.Alert {
 	timesOnly := sosRow{since: s.since, pressed: s.pressed}
 	return timesOnly.alert(user, presence.Exact)
 }
@@ -41,7 +42,7 @@ func (s *sosRow) unlocatedAlert(user presence.PublicID) *presence.Alert {
 func (db *DB) SOSRecipients(ctx context.Context, user presence.UserID, now presence.Millis) (all []store.SOSRecipient, err error) {
 	type row struct {
 		store.SOSRecipient
-		mine, withAll, theirs presence.Share
+		mine, withAll, theirs model.Share
 	}
 	rows, err := lookUp(ctx, db, func(r *row) []any {
 		return []any{
@@ -104,7 +105,7 @@ func (tx *alertTx) tellSender(user store.UserRef, s *sosRow) (err error) {
 	return err
 }
 
-// seenNames returns presence.Alert.SeenBy.
+// seenNames returns model.Alert.SeenBy.
 func (db *DB) seenNames(ctx context.Context, tx Tx, user presence.UserID, seenBy string) (string, error) {
 	if seenBy == "" {
 		return "", nil
@@ -120,10 +121,10 @@ func (db *DB) seenNames(ctx context.Context, tx Tx, user presence.UserID, seenBy
 func (db *DB) RemindOfSOS(ctx context.Context, now presence.Millis) error {
 	type row struct {
 		id    presence.UserID
-		alert presence.Alert
+		alert model.Alert
 	}
 	const overdue = "since <= ?1 AND pressed <= ?1 AND reminded <= ?1"
-	before := int64(now - presence.SOSReminder)
+	before := int64(now - model.SOSReminder)
 	due, err := lookUp(ctx, db, func(r *row) []any { return []any{&r.id, &r.alert.User, &r.alert.TS} },
 		"SELECT u.id, u.public, s.since FROM sos s JOIN user u ON u.id = s.user WHERE "+overdue+" LIMIT 100", before)
 	if err != nil || len(due) == 0 {
@@ -135,7 +136,7 @@ func (db *DB) RemindOfSOS(ctx context.Context, now presence.Millis) error {
 	}
 	return db.notifying(ctx, ofUsers(users...), now, func(tx *alertTx) error {
 		for _, r := range due {
-			r.alert.Kind, r.alert.On = presence.ReminderAlert, true
+			r.alert.Kind, r.alert.On = model.ReminderAlert, true
 			err := tx.QueryRowContext(tx.ctx, "UPDATE sos SET reminded = ?2 WHERE user = ?3 AND "+overdue+" RETURNING 1", before, int64(now), int64(r.id)).Scan(new(int))
 			if err == nil {
 				err = tx.notify(&r.alert, r.id, []presence.UserID{r.id})

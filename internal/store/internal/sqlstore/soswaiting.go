@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -52,7 +53,7 @@ func withWaiting(fix string, w waitingFix) string {
 }
 
 // fixAfter returns the column sos.fix with the fixes of o, unless they are older.
-func (s *sosRow) fixAfter(o *presence.Observation) string {
+func (s *sosRow) fixAfter(o *model.Observation) string {
 	if o.Fix == nil {
 		return s.fix
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -30,7 +31,7 @@ func TestSOS_SendsAWaitingFixToEachFriendOnce(t *testing.T) {
 			observe := func(fix, waiting *presence.Position) (told []geo.Point) {
 				from, err := log.LastChange(ctx)
 				require.NoError(t, err)
-				c.ok(alerts.Observe(ctx, []*presence.Observation{{Kind: presence.SOSAlert, User: u.me, Fix: fix, Waiting: waiting}}, rules))
+				c.ok(alerts.Observe(ctx, []*model.Observation{{Kind: model.SOSAlert, User: u.me, Fix: fix, Waiting: waiting}}, rules))
 				entries, _, err := log.Changes(ctx, from)
 				require.NoError(t, err)
 				for _, entry := range entries {
@@ -42,7 +43,7 @@ func TestSOS_SendsAWaitingFixToEachFriendOnce(t *testing.T) {
 				}
 				return told
 			}
-			c.ok(alerts.SetSOS(ctx, &presence.Observation{User: u.me, On: true, Fix: shown}, rules))
+			c.ok(alerts.SetSOS(ctx, &model.Observation{User: u.me, On: true, Fix: shown}, rules))
 			require.Empty(t, observe(shown, waiting), name)
 			if test.hides {
 				c.ok(c.db.SetShare(ctx, u.me, u.friend, presence.None, 0, nil))

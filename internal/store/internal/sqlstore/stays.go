@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/kith-nearby/kith/internal/domain/consent"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -21,12 +22,12 @@ const firstGuest = "1099511627776"
 
 var _ = [1]struct{}{}[presence.FirstGuest-1099511627776]
 
-func stayFields(s *presence.Stay) []any {
+func stayFields(s *model.Stay) []any {
 	return []any{&s.Room, &s.ID, &s.User, &s.Role, &s.Hidden, &s.Visit, &s.Tenure, &s.Keep, &s.Public, &s.Name}
 }
 
 // stay returns somebody's place in the room, or ErrNotFound.
-func (r *roomTx) stay(user presence.UserID) (s presence.Stay, err error) {
+func (r *roomTx) stay(user presence.UserID) (s model.Stay, err error) {
 	err = r.tx.QueryRowContext(r.ctx, selectStay+"s.room = ? AND s.user = ?", r.key(), int64(user)).Scan(stayFields(&s)...)
 	return s, found(err)
 }
@@ -34,23 +35,23 @@ func (r *roomTx) stay(user presence.UserID) (s presence.Stay, err error) {
 // mayStay fails if the user is in as many rooms as anybody can be.
 func (r *roomTx) mayStay(user presence.UserID, now presence.Millis) error {
 	in, err := r.count("SELECT count(*) FROM stay s JOIN room r ON r.id = s.room WHERE s.user = ? AND r.until > ? AND "+notLink, int64(user), int64(now))
-	if err == nil && in >= presence.MaxRooms {
+	if err == nil && in >= model.MaxRooms {
 		return store.ErrTooMany
 	}
 	return err
 }
 
 // come makes somebody who is in the room present, as a new visit.
-func (r *roomTx) come(user presence.UserID) (presence.Stay, error) {
+func (r *roomTx) come(user presence.UserID) (model.Stay, error) {
 	if err := r.seat(user); err != nil {
-		return presence.Stay{}, err
+		return model.Stay{}, err
 	}
 	visit, err := nextRev(r.ctx, r.tx)
 	if err != nil {
-		return presence.Stay{}, err
+		return model.Stay{}, err
 	}
 	if err := r.exec("UPDATE stay SET here = 1, visit = ? WHERE room = ? AND user = ?", int64(visit), r.key(), int64(user)); err != nil {
-		return presence.Stay{}, err
+		return model.Stay{}, err
 	}
 	return r.stay(user)
 }
@@ -65,7 +66,7 @@ func (r *roomTx) enrol(user presence.UserID, role presence.Role) error {
 }
 
 // Join implements store.Stays.
-func (db *DB) Join(ctx context.Context, id presence.RoomID, user presence.UserID, invite *store.Secret, now presence.Millis) (room presence.Room, s presence.Stay, err error) {
+func (db *DB) Join(ctx context.Context, id presence.RoomID, user presence.UserID, invite *store.Secret, now presence.Millis) (room model.Room, s model.Stay, err error) {
 	where, arg, missing := "public = ?1", any(string(id)), store.ErrNotFound
 	if id == "" && invite != nil {
 		where, arg, missing = invitedTo, invite[:], store.ErrInvite
@@ -159,7 +160,7 @@ func (r *roomTx) inherit(now presence.Millis) error {
 	var heir int64
 	err := r.tx.QueryRowContext(r.ctx, `SELECT user FROM stay s WHERE room = ?1 AND role = 1
 		AND (SELECT count(*) FROM room r WHERE owner = s.user AND until > ?2 AND `+notLink+`) < ?3
-		ORDER BY since LIMIT 1`, r.key(), int64(now), presence.MaxRooms).Scan(&heir)
+		ORDER BY since LIMIT 1`, r.key(), int64(now), model.MaxRooms).Scan(&heir)
 	switch {
 	case errors.Is(err, sql.ErrNoRows):
 		return nil
@@ -176,7 +177,7 @@ func (r *roomTx) inherit(now presence.Millis) error {
 }
 
 // Leave implements store.Stays.
-func (db *DB) Leave(ctx context.Context, id presence.RoomID, user presence.UserID, now presence.Millis) (room presence.Room, err error) {
+func (db *DB) Leave(ctx context.Context, id presence.RoomID, user presence.UserID, now presence.Millis) (room model.Room, err error) {
 	c := choice{caller: ctx, user: user, topic: stayTopic, room: id, protective: true}
 	err = db.inRoom(c.context(), ofUsers(user), "public = ?1", string(id), now, func(r *roomTx) error {
 		if err := c.decide(r.ctx, r.tx); err != nil {
@@ -220,7 +221,7 @@ func (r *roomTx) takeOut(user presence.UserID, now presence.Millis) error {
 
 // leaveRooms takes a user who is being erased out of all rooms. One in which nobody else
 // may own it goes with them.
-func leaveRooms(ctx context.Context, tx Tx, user presence.UserID) (rooms []presence.Room, err error) {
+func leaveRooms(ctx context.Context, tx Tx, user presence.UserID) (rooms []model.Room, err error) {
 	keys, err := ScanColumn[int64](ctx, tx, "SELECT room FROM stay WHERE user = ?1 UNION SELECT id FROM room WHERE owner = ?1", int64(user))
 	if err != nil {
 		return nil, err
@@ -248,7 +249,7 @@ func leaveRooms(ctx context.Context, tx Tx, user presence.UserID) (rooms []prese
 }
 
 // HideIn implements store.Stays.
-func (db *DB) HideIn(ctx context.Context, id presence.RoomID, user presence.UserID, hidden bool, now presence.Millis) (key presence.RoomKey, err error) {
+func (db *DB) HideIn(ctx context.Context, id presence.RoomID, user presence.UserID, hidden bool, now presence.Millis) (key model.RoomKey, err error) {
 	c := choice{caller: ctx, user: user, topic: positionTopic, room: id, protective: hidden}
 	err = db.inRoom(c.context(), ofUsers(user), "public = ?1", string(id), now, func(r *roomTx) error {
 		was, err := r.stay(user)
@@ -278,7 +279,7 @@ func (db *DB) HideIn(ctx context.Context, id presence.RoomID, user presence.User
 }
 
 // Back implements store.Stays. A user always returns to follow links, which no client can join.
-func (db *DB) Back(ctx context.Context, user presence.UserID, now presence.Millis) (all []presence.Stay, err error) {
+func (db *DB) Back(ctx context.Context, user presence.UserID, now presence.Millis) (all []model.Stay, err error) {
 	const present = "s.user = ? AND (s.here = 1 OR " + isLink + ") AND r.until > ?"
 	rooms, err := lookUp(ctx, db, func(room *int64) []any { return []any{room} },
 		"SELECT s.room FROM stay s JOIN room r ON r.id = s.room WHERE "+present, int64(user), int64(now))
@@ -304,7 +305,7 @@ func (db *DB) Back(ctx context.Context, user presence.UserID, now presence.Milli
 }
 
 // Absent implements store.Served.
-func (db *DB) Absent(ctx context.Context, key presence.RoomKey, visits map[presence.UserID]uint64) error {
+func (db *DB) Absent(ctx context.Context, key model.RoomKey, visits map[presence.UserID]uint64) error {
 	return db.update(ctx, ofRoom(key), func(ctx context.Context, tx Tx) error {
 		for user, visit := range visits {
 			loggedOf(tx).later("UPDATE stay SET here = 0 WHERE room = ? AND user = ? AND visit <= ?", int64(key), int64(user), int64(visit))
@@ -339,10 +340,10 @@ const selectCurbs = `WITH shares (other, giver, taker, mode, until, then_mode) A
 	WHERE (mode <> 0 OR until <> 0) AND EXISTS (SELECT 1 FROM stay WHERE room = ?1 AND user = c.other)`
 
 // Curbs implements store.Served.
-func (db *DB) Curbs(ctx context.Context, key presence.RoomKey, user presence.UserID) ([]presence.Curb, error) {
+func (db *DB) Curbs(ctx context.Context, key model.RoomKey, user presence.UserID) ([]model.Curb, error) {
 	return readRows(ctx, db, curbFields, selectCurbs+selectLiftCurbs+db.selectInheritedCurbs(), int64(key), int64(user), presence.None)
 }
 
-func curbFields(c *presence.Curb) []any {
+func curbFields(c *model.Curb) []any {
 	return []any{&c.From, &c.To, &c.Share.Mode, &c.Share.Until, &c.Share.Then}
 }

@@ -3,18 +3,19 @@ package sqlstore
 import (
 	"encoding/json"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // storedAlert is an alert as queues store it: without a position. Release 0.10 needs Kind to come
 // first, and ignores the fields after Name.
 type storedAlert struct {
-	Kind  presence.AlertKind
+	Kind  model.AlertKind
 	User  presence.PublicID
 	On    bool
 	TS    presence.Millis
-	Place presence.PlaceID `json:",omitempty"`
-	Name  string           `json:",omitempty"`
+	Place model.PlaceID `json:",omitempty"`
+	Name  string        `json:",omitempty"`
 	basis
 	Ended bool `json:",omitempty"` // see markEnded
 }
@@ -29,12 +30,12 @@ type basis struct {
 // precedes reports whether the change with a revision is known to have followed the notification.
 func (b basis) precedes(rev uint64) bool { return b.Rev != 0 && b.Rev < rev }
 
-func storedAlertOf(a *presence.Alert, b basis) storedAlert {
+func storedAlertOf(a *model.Alert, b basis) storedAlert {
 	return storedAlert{Kind: a.Kind, User: a.User, On: a.On, TS: a.TS, Place: a.Place, Name: a.Name, basis: b}
 }
 
-func (a *storedAlert) alert() *presence.Alert {
-	return &presence.Alert{Kind: a.Kind, User: a.User, On: a.On, TS: a.TS, Place: a.Place, Name: a.Name}
+func (a *storedAlert) alert() *model.Alert {
+	return &model.Alert{Kind: a.Kind, User: a.User, On: a.On, TS: a.TS, Place: a.Place, Name: a.Name}
 }
 
 func (a *storedAlert) encode() string {
@@ -47,12 +48,12 @@ func decodeStored(text string) (a storedAlert, err error) {
 	return a, err
 }
 
-func encodeAlert(a *presence.Alert) string {
+func encodeAlert(a *model.Alert) string {
 	stored := storedAlertOf(a, basis{})
 	return stored.encode()
 }
 
-func decodeAlert(text string) (*presence.Alert, error) {
+func decodeAlert(text string) (*model.Alert, error) {
 	a, err := decodeStored(text)
 	return a.alert(), err
 }

@@ -5,12 +5,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/model"
 )
 
 // Release 0.10 matches the beginning of the text, and decodes the fields up to Name.
 func TestStoredAlert_OnlyAddsFieldsToThoseOfTheLastRelease(t *testing.T) {
-	alert := &presence.Alert{Kind: presence.PlaceAlert, User: "kim", On: true, TS: 7, Place: "c", Name: "Clinic"}
+	alert := &model.Alert{Kind: model.PlaceAlert, User: "kim", On: true, TS: 7, Place: "c", Name: "Clinic"}
 	const released = `{"Kind":1,"User":"kim","On":true,"TS":7,"Place":"c","Name":"Clinic"`
 	require.Equal(t, released+`}`, encodeAlert(alert))
 	stored := storedAlertOf(alert, basis{Rev: 1 << 60, Mutual: true})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/credential"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
@@ -139,14 +140,14 @@ const meetingColumns = `abs(until) AS meets_until, name AS meets_as, card AS mee
 const selectMeeting = `coalesce(meets_until, 0), coalesce(meets_as, ''), coalesce(meets_card, ''), coalesce(meets_pool, ''), coalesce(lingers, false),
 	coalesce(lookout_lat, 0), coalesce(lookout_lng, 0)`
 
-func meetingFields(m *presence.Meeting) []any {
+func meetingFields(m *model.Meeting) []any {
 	return []any{&m.Until, &m.Name, &m.Card, &m.Pool, &m.Linger, &m.Lookout.Lat, &m.Lookout.Lng}
 }
 
 // meetingRow is a row of the table meeting.
 type meetingRow struct {
-	presence.Meeting
-	was            presence.Meeting // the name, card and pool before chosen
+	model.Meeting
+	was            model.Meeting // the name, card and pool before chosen
 	chosen, looked presence.Millis
 	lookedPool     string
 	lastPool       string // of the latest opt-in, which ends or ended at lastEnd
@@ -154,7 +155,7 @@ type meetingRow struct {
 }
 
 // at returns the name, card and pool that a tick shows.
-func (m *meetingRow) at(tick presence.Millis) presence.Meeting {
+func (m *meetingRow) at(tick presence.Millis) model.Meeting {
 	if m.chosen > tick {
 		return m.was
 	}
@@ -170,7 +171,7 @@ func readMeeting(ctx context.Context, q Queryer, id presence.UserID) (m meetingR
 }
 
 // Meeting implements store.Strangers.
-func (db *DB) Meeting(ctx context.Context, id presence.UserID) (m presence.Meeting, err error) {
+func (db *DB) Meeting(ctx context.Context, id presence.UserID) (m model.Meeting, err error) {
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
 		row, err := readMeeting(ctx, tx, id)
 		m = row.Meeting
@@ -180,7 +181,7 @@ func (db *DB) Meeting(ctx context.Context, id presence.UserID) (m presence.Meeti
 }
 
 // OptIn implements store.Listings.
-func (db *DB) OptIn(ctx context.Context, id presence.UserID, o store.OptIn) (m presence.Meeting, err error) {
+func (db *DB) OptIn(ctx context.Context, id presence.UserID, o store.OptIn) (m model.Meeting, err error) {
 	c := choice{caller: ctx, user: id, topic: strangersTopic, protective: o.Until == 0}
 	caller := credential.Of(ctx)
 	err = db.change(c.context(), ofUsers(id), func(ctx context.Context, tx Tx) error {
@@ -216,7 +217,7 @@ func (db *DB) OptIn(ctx context.Context, id presence.UserID, o store.OptIn) (m p
 }
 
 // replaceMeeting begins, renews or ends an opt-in, and changes the shares that belong to it.
-func replaceMeeting(ctx context.Context, tx Tx, id presence.UserID, before *meetingRow, m presence.Meeting, o *store.OptIn) error {
+func replaceMeeting(ctx context.Context, tx Tx, id presence.UserID, before *meetingRow, m model.Meeting, o *store.OptIn) error {
 	var sharesEnd presence.Millis
 	// Only a renewal continues the shares. The trigger meeting_begun has the same condition.
 	if renewed := before.Until > o.Now && m.Pool == before.Pool; renewed {
@@ -234,7 +235,7 @@ func replaceMeeting(ctx context.Context, tx Tx, id presence.UserID, before *meet
 	return saveMeeting(ctx, tx, id, before, m, o)
 }
 
-func saveMeeting(ctx context.Context, tx Tx, id presence.UserID, before *meetingRow, m presence.Meeting, o *store.OptIn) error {
+func saveMeeting(ctx context.Context, tx Tx, id presence.UserID, before *meetingRow, m model.Meeting, o *store.OptIn) error {
 	shown, keepFrom := before.at(o.Tick), presence.Millis(0)
 	switch renewed := before.Until > o.Now && m.Until != 0; {
 	case !renewed:

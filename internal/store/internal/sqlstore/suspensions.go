@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,7 +21,7 @@ func logOffers(ctx context.Context, tx Tx, id presence.UserID, withheld bool) er
 	type request struct {
 		store.PairChange
 		shown shownRequest
-		first presence.Greeting
+		first model.Greeting
 	}
 	var requests []request
 	var introduced, offered []presence.UserID
@@ -36,10 +37,10 @@ func logOffers(ctx context.Context, tx Tx, id presence.UserID, withheld bool) er
 		return err
 	}
 	for _, r := range requests {
-		r.A.ID, r.Op, r.Outcome = id, store.Request, store.Outcome{BackIs: presence.Asking}
+		r.A.ID, r.Op, r.Outcome = id, store.Request, store.Outcome{BackIs: model.Asking}
 		r.GreetingIDs.OfA = r.shown.id()
 		if withheld {
-			r.Op, r.Outcome = store.Remove, store.Outcome{BackWas: presence.Asking}
+			r.Op, r.Outcome = store.Remove, store.Outcome{BackWas: model.Asking}
 		} else if greeted := r.shown != ""; greeted {
 			r.Op, r.Greeting = store.Greet, &r.first
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
@@ -45,9 +46,9 @@ func checkSuspendedLastKnown(t *testing.T, db suspendingStore) {
 	require.NoError(t, err)
 	out, err := db.Do(ctx, store.Befriend, kim.ID, viewer.ID, 1)
 	require.NoError(t, err)
-	sighting := presence.Sighting{Position: &presence.Position{At: geo.Point{Lat: 1, Lng: 1}, TS: 2}, Heard: 2, Rev: out.A.Rev}
-	require.NoError(t, db.SaveLastKnown(ctx, []*presence.LastKnown{{User: kim.ID, Taken: 2, Sightings: []presence.Sighting{sighting}}}))
-	known := func() []presence.Sighting {
+	sighting := model.Sighting{Position: &presence.Position{At: geo.Point{Lat: 1, Lng: 1}, TS: 2}, Heard: 2, Rev: out.A.Rev}
+	require.NoError(t, db.SaveLastKnown(ctx, []*model.LastKnown{{User: kim.ID, Taken: 2, Sightings: []model.Sighting{sighting}}}))
+	known := func() []model.Sighting {
 		all, err := db.LastKnown(ctx, viewer.ID, 0, 3)
 		require.NoError(t, err)
 		return all
@@ -59,10 +60,10 @@ func checkSuspendedLastKnown(t *testing.T, db suspendingStore) {
 	require.NoError(t, err)
 	require.Empty(t, known())
 	forView, err := db.(interface {
-		LastKnownOrWithheld(context.Context, presence.UserID, presence.Millis, presence.Millis) ([]presence.Sighting, error)
+		LastKnownOrWithheld(context.Context, presence.UserID, presence.Millis, presence.Millis) ([]model.Sighting, error)
 	}).LastKnownOrWithheld(ctx, viewer.ID, 0, 3)
 	require.NoError(t, err)
-	require.Equal(t, []presence.Sighting{{Friend: kim.ID}}, forView)
+	require.Equal(t, []model.Sighting{{Friend: kim.ID}}, forView)
 
 	require.NoError(t, db.Unsuspend(ctx, kim.ID))
 	require.Equal(t, before, known())

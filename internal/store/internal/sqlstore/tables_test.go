@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
 	"github.com/kith-nearby/kith/internal/store/postgres"
@@ -199,12 +200,12 @@ func (c *cleanup) populate() {
 	_, err := c.sql.ExecContext(ctx, "INSERT INTO erased_id VALUES ($1, 1)", []byte("a"))
 	require.NoError(t, err)
 	appendFixes := func(first, n int) {
-		b := &presence.Batch{User: victim, Device: "victim"}
+		b := &model.Batch{User: victim, Device: "victim"}
 		for i := first; i < first+n; i++ {
 			ts := now + presence.Millis(i)
-			b.Fixes = append(b.Fixes, presence.Fix{Seq: uint64(i), TS: ts, Sent: ts + presence.Millis(i%2)*3_600_000})
+			b.Fixes = append(b.Fixes, model.Fix{Seq: uint64(i), TS: ts, Sent: ts + presence.Millis(i%2)*3_600_000})
 		}
-		require.NoError(t, c.db.Append(ctx, []*presence.Batch{b}))
+		require.NoError(t, c.db.Append(ctx, []*model.Batch{b}))
 	}
 	appendFixes(0, 2*recentRows)
 	if db, ok := c.db.(*postgres.DB); ok {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -32,7 +33,7 @@ type toldPair struct {
 	near     bool
 	distance float32
 	at       presence.Millis
-	session  presence.Session
+	session  model.Session
 	home     store.Home
 
 	stored, changed bool
@@ -40,13 +41,13 @@ type toldPair struct {
 
 // news is a transition that changed its pair.
 type news struct {
-	*presence.Transition
+	*model.Transition
 	pair *toldPair
 	n    int64
 }
 
 // apply reports whether t is news. It ignores what a former home of the user publishes late.
-func (p *toldPair) apply(t *presence.Transition, home store.Home) bool {
+func (p *toldPair) apply(t *model.Transition, home store.Home) bool {
 	late := t.Session != 0 && t.Session < p.session && (p.near || t.At <= p.at)
 	if late || !p.userName.Valid || !p.friendName.Valid || !p.stored && !t.Near {
 		return false
@@ -61,13 +62,13 @@ func (p *toldPair) apply(t *presence.Transition, home store.Home) bool {
 }
 
 // Publish implements store.Events.
-func (db *DB) Publish(ctx context.Context, all []*presence.Transition, most int) (events int, err error) {
+func (db *DB) Publish(ctx context.Context, all []*model.Transition, most int) (events int, err error) {
 	return db.PublishFrom(ctx, 0, all, most)
 }
 
 // PublishFrom implements store.StoredViews.
-func (db *DB) PublishFrom(ctx context.Context, home store.Home, all []*presence.Transition, most int) (events int, err error) {
-	err = inChunks(db, all, maxOwners, func(t *presence.Transition) scope { return ofUsers(t.User) }, func(some []*presence.Transition, owners []Owner) error {
+func (db *DB) PublishFrom(ctx context.Context, home store.Home, all []*model.Transition, most int) (events int, err error) {
+	err = inChunks(db, all, maxOwners, func(t *model.Transition) scope { return ofUsers(t.User) }, func(some []*model.Transition, owners []Owner) error {
 		n, err := db.publishTransitions(ctx, home, some, owners, most)
 		events += n
 		return err
@@ -76,7 +77,7 @@ func (db *DB) PublishFrom(ctx context.Context, home store.Home, all []*presence.
 }
 
 // publishTransitions is one transaction. The number of its statements does not depend on that of the transitions.
-func (db *DB) publishTransitions(ctx context.Context, home store.Home, all []*presence.Transition, owners []Owner, most int) (events int, err error) {
+func (db *DB) publishTransitions(ctx context.Context, home store.Home, all []*model.Transition, owners []Owner, most int) (events int, err error) {
 	var pairs []*toldPair
 	pairOf, known := make([]*toldPair, len(all)), make(map[[2]presence.UserID]*toldPair, len(all))
 	for i, t := range all {
@@ -141,7 +142,7 @@ func (db *DB) readPairs(ctx context.Context, tx Tx, pairs []*toldPair) error {
 			}
 		}
 		p.userName, p.friendName = userName, friendName
-		p.n, p.near, p.at, p.session, p.home = state[0], state[1] == 1, presence.Millis(state[2]), presence.Session(state[3]), store.Home(state[4])
+		p.n, p.near, p.at, p.session, p.home = state[0], state[1] == 1, presence.Millis(state[2]), model.Session(state[3]), store.Home(state[4])
 		return nil
 	}, with+`SELECT i,
 		(SELECT public FROM user WHERE id = batch.user), (SELECT public FROM user WHERE id = batch.friend),

@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -102,7 +103,7 @@ func ensure(ctx, caller context.Context, tx Tx, public presence.PublicID, now pr
 	if err := needUnbar(ctx, tx, public); err != nil {
 		return u, false, err
 	}
-	u = store.User{Public: public, Created: now, Access: presence.Access{NotBefore: notBefore}}
+	u = store.User{Public: public, Created: now, Access: model.Access{NotBefore: notBefore}}
 	var barred bool
 	err = tx.QueryRowContext(ctx, "INSERT INTO user (public, created, not_before) VALUES (?1, ?2, ?4) RETURNING id, EXISTS (SELECT 1 FROM barred WHERE former = ?3)",
 		string(public), int64(now), former(public), int64(notBefore)).Scan(&u.ID, &barred)
@@ -125,11 +126,11 @@ func (db *DB) ExpireAll(ctx context.Context, id presence.UserID, now presence.Mi
 }
 
 func expireAt(now presence.Millis) shareUpdate {
-	return func(_ context.Context, _ Tx, was presence.Share) (newShare, error) {
+	return func(_ context.Context, _ Tx, was model.Share) (newShare, error) {
 		if was.Until == 0 || was.Until > now {
 			return newShare{Share: was}, nil
 		}
-		is := newShare{Share: presence.NewShare(was.Then, 0, nil, was), expired: true}
+		is := newShare{Share: model.NewShare(was.Then, 0, nil, was), expired: true}
 		is.ends(was, now)
 		return is, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -23,7 +24,7 @@ func (db *DB) Views(ctx context.Context, users []presence.UserID) (all []store.V
 		all = nil
 		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
 			var user, friend presence.UserID
-			var session presence.Session
+			var session model.Session
 			var home store.Home
 			err := rows.Scan(&user, &friend, &session, &home)
 			if len(all) == 0 || all[len(all)-1].User != user {

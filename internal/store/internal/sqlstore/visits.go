@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -41,7 +42,7 @@ func (db *DB) SidesOf(ctx context.Context, users []presence.PublicID) ([]store.V
 func (db *DB) VisitsOf(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) (visits []store.Visit, err error) {
 	type row struct {
 		store.Visit
-		all, one presence.Share
+		all, one model.Share
 	}
 	rows, err := lookUp(ctx, db, func(r *row) []any {
 		return append(visitFields(&r.Visit), &r.all.Mode, &r.all.Until, &r.all.Then, &r.one.Mode, &r.one.Until, &r.one.Then)

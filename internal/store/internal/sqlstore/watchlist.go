@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kith-nearby/kith/internal/domain/revision"
+	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -26,7 +27,7 @@ const ownFriendships = `(SELECT coalesce(' ' || string_agg(CASE
 
 // watchlistRead collects a Watchlist.
 type watchlistRead struct {
-	presence.Watchlist
+	model.Watchlist
 	fences     []storedFence
 	sos        string // its time and device, in one column to save each login two lookups; "" = none is on
 	allWidened uint64 // when the share with everyone last became exact
@@ -35,7 +36,7 @@ type watchlistRead struct {
 }
 
 type storedFence struct {
-	presence.Fence
+	model.Fence
 	shares uint64
 }
 
@@ -51,7 +52,7 @@ func (w *watchlistRead) rest(user presence.UserID) []Query {
 			return []any{&f.ID, &f.At.Lat, &f.At.Lng, &f.Radius, &f.Rev, &f.Side, &f.TS, &f.shares, &f.Pending, &f.Due, &f.SavedDue}
 		}, "SELECT id, lat, lng, radius, rev, side, "+greatest("ts", "seen")+", "+storedShares+", CASE WHEN "+stillPending+" THEN pending ELSE 0 END, due, due "+
 			"FROM geofence WHERE user = ? ORDER BY id", int64(user)),
-		collect(&w.Near, func(n *presence.NearWatch) []any { return []any{&n.Friend, &n.Near} },
+		collect(&w.Near, func(n *model.NearWatch) []any { return []any{&n.Friend, &n.Near} },
 			"SELECT friend, is_near = 1 FROM alert_choice WHERE user = ? AND near = 1 ORDER BY friend", int64(user)),
 	}
 }
@@ -68,10 +69,10 @@ func (w *watchlistRead) addWidening(rev uint64) {
 	}
 }
 
-func (w *watchlistRead) result() *presence.Watchlist {
+func (w *watchlistRead) result() *model.Watchlist {
 	if requested, device, on := strings.Cut(w.sos, " "); on {
 		at, _ := strconv.ParseInt(requested, 10, 64) // the column is an integer
-		w.SOS, w.SOSDevice, w.SOSRequested = true, presence.DeviceID(device), presence.Millis(at)
+		w.SOS, w.SOSDevice, w.SOSRequested = true, model.DeviceID(device), presence.Millis(at)
 	}
 	w.addWidening(w.allWidened)
 	w.Widened, w.Hides = revision.Shares(w.widened, 0, w.AsOf), w.Hides && w.SOS
@@ -84,7 +85,7 @@ func (w *watchlistRead) result() *presence.Watchlist {
 }
 
 // Watchlist implements store.Alerts.
-func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*presence.Watchlist, error) {
+func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*model.Watchlist, error) {
 	var w watchlistRead
 	var friends string
 	var exists bool
