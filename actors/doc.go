@@ -1,5 +1,4 @@
-// Package actors is the contract between actors and the runtime, for applications that embed a
-// node and for the server itself. The manual is docs/actors.md.
+// Package actors is the contract between actors and the runtime. The manual is docs/actors.md.
 //
 // This durable actor reserves a scooter for ten minutes:
 //
@@ -30,17 +29,13 @@
 // Its host.Spec.New is actors.Persist(func() *scooter { return &scooter{} }), and node.Ask sends
 // it a request.
 //
-// # Names for applications
+// # Overview
 //
 //   - Any actor: [Core], [Outbox], [Message], [Msg], [Kind], [Address]
 //   - Requests: [Returns], [Query], [Request], [Result], [Target], [Ask]
 //   - Durable actors: [Persist], [Persistent], [Row], [Name], [Began], [Due], [UserErased], [Save]
 //   - Supervision: [Begin], [Down], [Stopper], [Undelivered]
 //   - Room actors: [RoomBegan], [RoomEvent], [RoomSave], [RoomSend], [RoomSendAbout], [RoomKick], [RoomClose]
-//
-// Of an Outbox, an application uses Reply, Call, After, Send, Start, Spawn, Track, SpawnChild,
-// StopChild, Monitor, Demonitor and Stop. The other names of the package, apart from the constants
-// and errors that these mention, belong to the server's own actors.
 //
 // # Invariants
 //
@@ -53,7 +48,6 @@
 //	A2  Effects are applied in the order in which they were appended.
 //	A3  A message is immutable once sent, and so is everything it points to.
 //	A4  Messages of one sender to one receiver arrive in order, at most once.
-//	    Across nodes a loss is told to both ends as a Resync.
 //	A5  A Core that asked for a Timer gets a Tick at or after that time, once; a
 //	    new Timer replaces the one before.
 package actors

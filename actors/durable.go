@@ -10,7 +10,7 @@ import (
 
 // Began is the first message of a durable actor, each time that it is loaded.
 type Began struct {
-	silent
+	Msg
 	Key string
 	// Tenure is greater than that of every earlier load. It can fence writes to other systems.
 	Tenure uint64
@@ -32,11 +32,11 @@ type Save struct {
 
 // Due says that Save.Wake has passed. It precedes the requests that are waiting, and is repeated
 // until a Save changes Wake.
-type Due struct{ silent }
+type Due struct{ Msg }
 
 // UserErased says that one of Save.Users was erased, or never existed. It is repeated until a
 // Save omits that user.
 type UserErased struct {
-	silent
+	Msg
 	User presence.PublicID
 }

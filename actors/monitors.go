@@ -24,7 +24,7 @@ func (r ExitReason) String() string { return exitNames[r] }
 // Down ends a monitor, or reports the end of a child. With the reason Stopped or Panicked, it follows all messages that the
 // actor sent to the receiver.
 type Down struct {
-	silent
+	Msg
 	Actor  Address // as it was given to Monitor, or returned by SpawnChild
 	Reason ExitReason
 	// Moved means that the actor stopped because another node has taken it over, or may have.
@@ -41,17 +41,6 @@ func (m *Down) String() string {
 		text += " moved"
 	}
 	return text
-}
-
-// Watch carries a Monitor or a Demonitor to the target's host. No Core receives it.
-type Watch struct {
-	silent
-	Watcher Address
-	Ref     uint64 // distinguishes successive monitors of one pair of actors
-	Cancel  bool
-	// Starting announces a monitor whose target the next message starts. Cancel is set too, so
-	// that it causes no Down while the target is missing.
-	Starting bool
 }
 
 // Monitor asks for one Down when target ends. It is ordered with the messages sent to

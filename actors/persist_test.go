@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -151,7 +152,7 @@ func TestPersist_PassesOnTheKeyAndTheHooks(t *testing.T) {
 	}))
 	core.(actors.Stopper).Stopping(noon, out)
 	require.Equal(t, saved(`{"V":1}`, later), savesOf(out))
-	core.(actors.Releaser).Release()
+	core.(scratch.Releaser).Release()
 	require.True(t, inner.released)
 }
 

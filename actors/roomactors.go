@@ -12,7 +12,7 @@ import (
 // RoomBegan is the first message of a room actor, also after a restart or a move. A RoomEvent
 // for each peer who is online follows.
 type RoomBegan struct {
-	silent
+	Msg
 	Room presence.RoomID
 	// Tenure rises whenever a node begins to serve the room. It can fence writes to other systems.
 	Tenure uint64
@@ -59,7 +59,7 @@ const (
 
 // RoomEvent tells a room actor what has happened in its room.
 type RoomEvent struct {
-	silent
+	Msg
 	Type     RoomEventType
 	User     presence.PublicID
 	Role     presence.Role

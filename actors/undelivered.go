@@ -15,7 +15,7 @@ func (o *Outbox) Track(ref uint64) {
 // Undelivered says that a tracked message did not reach its actor. Its absence proves nothing:
 // a message can also be lost with a link or a node, which only a monitor reports.
 type Undelivered struct {
-	silent
+	Msg
 	To  Address
 	Ref uint64 // as given to Track
 	Err error  // as from Host.Ask, such as host.ErrBusy for a full mailbox
@@ -23,29 +23,4 @@ type Undelivered struct {
 
 func (m *Undelivered) String() string {
 	return fmt.Sprintf("undelivered %v ref=%d: %v", m.To, m.Ref, m.Err)
-}
-
-// Tracked carries a message that is tracked or was forwarded. No Core receives it.
-type Tracked struct {
-	silent
-	Message     Message
-	From        Address // the zero value if nobody tracks the message
-	Incarnation uint32  // of From
-	Ref         uint64
-	Hops        uint8 // how often it was forwarded
-}
-
-// Bounce returns the notice that the message did not reach to, if anybody tracks it.
-func (m *Tracked) Bounce(to Address, failure uint8) (_ Delivery, ok bool) {
-	bounce := &Bounce{To: to, Incarnation: m.Incarnation, Ref: m.Ref, Failure: failure}
-	return Delivery{To: m.From, Message: bounce}, m.Incarnation != 0
-}
-
-// Bounce carries an Undelivered to the sender's host. No Core receives it.
-type Bounce struct {
-	silent
-	To          Address
-	Incarnation uint32
-	Ref         uint64
-	Failure     uint8 // as in Response
 }

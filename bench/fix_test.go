@@ -7,6 +7,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -18,7 +19,7 @@ type walker struct {
 	step   int
 	seq    uint64
 	path   []geo.Point // walked again and again
-	report *actors.Report
+	report *protocol.Report
 	out    actors.Outbox
 }
 
@@ -43,7 +44,7 @@ func newWalker(distances []float64, path func(from geo.Point) []geo.Point) *walk
 	w.report = report(walkerID, 1, "phone", model.Fix{}, w.now)
 	for i := range t.homes {
 		id := presence.UserID(i + 1)
-		w.send(id, &actors.Attach{Conn: model.ConnID(id), Device: "phone"})
+		w.send(id, &protocol.Attach{Conn: model.ConnID(id), Device: "phone"})
 		w.friendFix(i)
 		w.advance(time.Second)
 	}
@@ -94,10 +95,10 @@ func (w *walker) measure(b *testing.B) (toldPerFix float64) {
 			b.StartTimer()
 		}
 	}
-	if live := w.out.Counts[actors.FixLive] - before[actors.FixLive]; live != uint64(fixes) {
+	if live := w.out.Counts[protocol.FixLive] - before[protocol.FixLive]; live != uint64(fixes) {
 		b.Fatalf("%d of %d fixes moved the user", live, fixes)
 	}
-	return float64(w.out.Counts[actors.Owed]-before[actors.Owed]) / float64(fixes)
+	return float64(w.out.Counts[protocol.Owed]-before[protocol.Owed]) / float64(fixes)
 }
 
 func (w *walker) catchUp(told []addressed) {
@@ -113,7 +114,7 @@ func (w *walker) catchUp(told []addressed) {
 // inView is how many friends the walker's clients see.
 func (w *walker) inView(b *testing.B) int {
 	var out actors.Outbox
-	w.cores[walkerID].Step(w.now, &actors.Inspect{Ask: 1}, &out)
+	w.cores[walkerID].Step(w.now, &protocol.Inspect{Ask: 1}, &out)
 	for _, e := range out.Effects {
 		if s, ok := e.Value.(user.Snapshot); ok {
 			return len(s.Near)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -103,7 +104,7 @@ func playMemory(start json.RawMessage, ask func(any) (json.RawMessage, error)) e
 	}
 	report := memoryReport{Growth: memoryNow().minus(before), Users: users, Top: holders(held)}
 	for i := range t.homes {
-		got, err := s.host.Ask(ctx, actors.User(presence.UserID(i+1)), func(a actors.Ask) actors.Message { return &actors.Inspect{Ask: a} })
+		got, err := s.host.Ask(ctx, protocol.User(presence.UserID(i+1)), func(a actors.Ask) actors.Message { return &protocol.Inspect{Ask: a} })
 		if err != nil {
 			return err
 		}
@@ -200,7 +201,7 @@ func BenchmarkUserMemory(b *testing.B) {
 
 // sizes lists what a user is made of, with the unexported parts by reflection.
 func sizes() string {
-	list := fmt.Sprintf("State %d B, Position %d B, Told %d B", unsafe.Sizeof(user.State{}), unsafe.Sizeof(presence.Position{}), unsafe.Sizeof(actors.Told{}))
+	list := fmt.Sprintf("State %d B, Position %d B, Told %d B", unsafe.Sizeof(user.State{}), unsafe.Sizeof(presence.Position{}), unsafe.Sizeof(protocol.Told{}))
 	var walk func(t reflect.Type)
 	walk = func(t reflect.Type) {
 		for i := range t.NumField() {

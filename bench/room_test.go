@@ -14,6 +14,9 @@ import (
 	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
@@ -30,7 +33,7 @@ const (
 // as long as its work.
 type hall struct {
 	*town // answers what nobody asks here
-	host  *host.Host
+	host  *hosting.Host
 	clock atomic.Int64
 	peers int // of one room
 	seq   uint64
@@ -44,18 +47,18 @@ func newHall(rooms, peers int) (*hall, error) {
 	var err error
 	cfg := host.Default()
 	cfg.Now = h.now
-	h.host, err = host.Open(cfg, host.Ports{Clients: forgetful{}, Loader: h, Teller: h, Counsel: h}, []host.Spec{
-		{Kind: actors.UserKind, Placement: host.Sharded, New: func(id uint64, now time.Time) actors.Core {
+	h.host, err = hosting.Open(cfg, host.Ports{}, builtin.Ports{Clients: forgetful{}, Loader: h, Teller: h, Counsel: h}, []host.Spec{
+		{Kind: protocol.UserKind, Placement: host.Sharded, New: func(id uint64, now time.Time) actors.Core {
 			return user.New(&users, presence.UserID(id), model.Session(now.UnixMicro()))
 		}},
-		{Kind: actors.RoomKind, Broadcast: true, New: func(id uint64, _ time.Time) actors.Core { return room.New(&halls, model.RoomKey(id)) }},
+		{Kind: protocol.RoomKind, Broadcast: true, New: func(id uint64, _ time.Time) actors.Core { return room.New(&halls, model.RoomKey(id)) }},
 	}, nil, nil)
 	if err != nil {
 		return nil, err
 	}
 	for i := range rooms * peers {
 		id := presence.UserID(i + 1)
-		h.host.Start(actors.User(id), &actors.Attach{Conn: model.ConnID(id), Device: "phone"})
+		h.host.Start(protocol.User(id), &protocol.Attach{Conn: model.ConnID(id), Device: "phone"})
 		h.report(i)
 	}
 	return h, h.rest()
@@ -68,7 +71,7 @@ func (h *hall) enter(rooms int) error {
 	for i := range rooms * h.peers {
 		id := presence.UserID(i + 1)
 		key := model.RoomKey(i/h.peers + 1)
-		h.host.Send(actors.User(id), &actors.Join{Stay: model.Stay{
+		h.host.Send(protocol.User(id), &protocol.Join{Stay: model.Stay{
 			Room: key, ID: roomID(key), User: id, Public: publicID(id), Role: presence.MemberRole, Visit: uint64(id),
 		}})
 	}
@@ -85,7 +88,7 @@ func (h *hall) report(i int) {
 	h.seq++
 	now, id := h.now(), presence.UserID(i+1)
 	at := geo.Point{Lat: 475_000_000 + int32(h.seq), Lng: 95_000_000 + int32(i)}
-	h.host.Send(actors.User(id), report(id, model.ConnID(id), "phone", newFix(at, h.seq, now), now))
+	h.host.Send(protocol.User(id), report(id, model.ConnID(id), "phone", newFix(at, h.seq, now), now))
 }
 
 // round is 5 seconds of the first room: each peer moves once.
@@ -104,14 +107,14 @@ func (h *hall) round() error {
 	return nil
 }
 
-// LoadFriends implements host.Loader.
-func (h *hall) LoadFriends(_ context.Context, id presence.UserID) *actors.FriendsLoaded {
-	return &actors.FriendsLoaded{Self: publicID(id), AsOf: 1}
+// LoadFriends implements builtin.Loader.
+func (h *hall) LoadFriends(_ context.Context, id presence.UserID) *protocol.FriendsLoaded {
+	return &protocol.FriendsLoaded{Self: publicID(id), AsOf: 1}
 }
 
-// Consult implements host.Counsel.
-func (h *hall) Consult(_ context.Context, key model.RoomKey, w *actors.RoomWish) *actors.Consulted {
-	return &actors.Consulted{Wish: w, Tenure: 1, Room: &model.Room{
+// Consult implements builtin.Counsel.
+func (h *hall) Consult(_ context.Context, key model.RoomKey, w *protocol.RoomWish) *protocol.Consulted {
+	return &protocol.Consulted{Wish: w, Tenure: 1, Room: &model.Room{
 		Key: key, ID: roomID(key), Capacity: model.MaxCapacity, Until: presence.Millis(h.now().Add(24 * time.Hour).UnixMilli()), Rev: 1,
 	}}
 }
@@ -123,7 +126,7 @@ type inboxes []struct {
 	_                 [24]byte // a cache line each
 }
 
-// Tell implements host.Teller. Calls for one connection never overlap.
+// Tell implements builtin.Teller. Calls for one connection never overlap.
 func (all inboxes) Tell(conn model.ConnID, n *model.RoomNews) {
 	if in := &all[conn-1]; n.Event == model.PeersMoved {
 		in.frame = wire.AppendRoomNews(in.frame[:0], n)
@@ -248,7 +251,7 @@ func playRooms(_ json.RawMessage, ask func(any) (json.RawMessage, error)) error 
 	if err := h.enter(memoryOf); err != nil {
 		return err
 	}
-	if n := h.host.Count(actors.RoomKind); n != memoryOf {
+	if n := h.host.Count(protocol.RoomKind); n != memoryOf {
 		return fmt.Errorf("there are %d rooms", n)
 	}
 	if _, err := ask(memoryNow().minus(before)); err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -64,12 +65,12 @@ func (r *router) take(from presence.UserID, out *actors.Outbox) {
 			r.queue = append(r.queue, addressed{presence.UserID(e.To.ID), e.Message})
 		case actors.Timer:
 			r.cores[from].wake = e.At
-		case actors.LoadFriends:
+		case protocol.LoadFriendsEffect:
 			answer = r.town.LoadFriends(context.Background(), from)
-		case actors.LoadFriend:
-			answer = r.town.LoadFriend(context.Background(), from, e.User)
-		case actors.Locate:
-			answer = &actors.Located{Asked: e.Users, Online: e.Users} // everybody is
+		case protocol.LoadFriendEffect:
+			answer = r.town.LoadFriend(context.Background(), from, protocol.ArgsOf(e).User)
+		case protocol.LocateEffect:
+			answer = &protocol.Located{Asked: protocol.ArgsOf(e).Users, Online: protocol.ArgsOf(e).Users} // everybody is
 		}
 		if answer != nil {
 			r.queue = append(r.queue, addressed{from, answer})

@@ -11,6 +11,9 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -19,7 +22,7 @@ import (
 // connection of the same number.
 type stage struct {
 	town    *town
-	host    *host.Host
+	host    *hosting.Host
 	metrics *prometheus.Registry
 	devices []model.DeviceID
 	step    []int // of each user's walk
@@ -29,13 +32,13 @@ type stage struct {
 
 // newStage starts a host for t. Nobody is online yet. If handled is not nil, it counts
 // the reports that actors have handled.
-func newStage(t *town, clients host.Clients, handled *atomic.Int64) (*stage, error) {
+func newStage(t *town, clients builtin.Clients, handled *atomic.Int64) (*stage, error) {
 	s := &stage{town: t, metrics: prometheus.NewRegistry(), devices: make([]model.DeviceID, len(t.homes)), step: make([]int, len(t.homes))}
 	users := user.Default()
 	var session atomic.Uint64
 	session.Store(uint64(time.Now().UnixMicro()))
 	specs := []host.Spec{
-		{Kind: actors.UserKind, Placement: host.Sharded, New: func(id uint64, _ time.Time) actors.Core {
+		{Kind: protocol.UserKind, Placement: host.Sharded, New: func(id uint64, _ time.Time) actors.Core {
 			core := user.New(&users, presence.UserID(id), model.Session(session.Add(1)))
 			if handled != nil {
 				return counted{core, handled}
@@ -44,7 +47,7 @@ func newStage(t *town, clients host.Clients, handled *atomic.Int64) (*stage, err
 		}},
 	}
 	var err error
-	s.host, err = host.Open(host.Default(), host.Ports{Clients: clients, Loader: t}, specs, s.metrics, nil)
+	s.host, err = hosting.Open(host.Default(), host.Ports{}, builtin.Ports{Clients: clients, Loader: t}, specs, s.metrics, nil)
 	return s, err
 }
 
@@ -56,7 +59,7 @@ type counted struct {
 
 func (c counted) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	c.State.Step(now, m, out)
-	if _, ok := m.(*actors.Report); ok {
+	if _, ok := m.(*protocol.Report); ok {
 		c.handled.Add(1)
 	}
 }
@@ -86,7 +89,7 @@ func (s *stage) arrive(ctx context.Context) error {
 // enter brings user i online, with a first fix.
 func (s *stage) enter(i int) {
 	s.devices[i] = device()
-	s.host.Start(actors.User(presence.UserID(i+1)), &actors.Attach{Conn: model.ConnID(i + 1), Device: s.devices[i]})
+	s.host.Start(protocol.User(presence.UserID(i+1)), &protocol.Attach{Conn: model.ConnID(i + 1), Device: s.devices[i]})
 	s.fix(i)
 }
 
@@ -97,7 +100,7 @@ func (s *stage) fix(i int) {
 	s.sent++
 	s.told += int64(len(s.town.friends[i]))
 	id := presence.UserID(i + 1)
-	s.host.Send(actors.User(id), report(id, model.ConnID(i+1), s.devices[i], newFix(s.town.at(i, s.step[i]), uint64(s.step[i]), now), now))
+	s.host.Send(protocol.User(id), report(id, model.ConnID(i+1), s.devices[i], newFix(s.town.at(i, s.step[i]), uint64(s.step[i]), now), now))
 }
 
 // counter reads the sum of a counter's values whose label has the given value, or of

@@ -20,6 +20,9 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
@@ -28,7 +31,7 @@ import (
 // crowd is people without friends in one geohash cell, on a clock that the benchmark sets.
 type crowd struct {
 	b       *testing.B
-	host    *host.Host
+	host    *hosting.Host
 	rules   *model.Strangers
 	middle  geo.Point
 	people  int
@@ -50,17 +53,17 @@ func newCrowd(b *testing.B, people int) *crowd {
 	users.Strangers, users.StaleAfter = rules, time.Hour
 	cfg := host.Default()
 	cfg.Now = c.now
-	c.host, err = host.Open(cfg, host.Ports{Clients: c, Loader: c}, []host.Spec{
-		{Kind: actors.UserKind, Placement: host.Sharded, New: func(id uint64, now time.Time) actors.Core {
+	c.host, err = hosting.Open(cfg, host.Ports{}, builtin.Ports{Clients: c, Loader: c}, []host.Spec{
+		{Kind: protocol.UserKind, Placement: host.Sharded, New: func(id uint64, now time.Time) actors.Core {
 			return user.New(&users, presence.UserID(id), model.Session(now.UnixMicro()))
 		}},
-		{Kind: actors.CellKind, New: func(id uint64, now time.Time) actors.Core { return cell.New(rules, geo.Cell(id), now) }},
-		{Kind: actors.MirrorKind, New: func(uint64, time.Time) actors.Core { return cell.NewMirror(rules) }},
+		{Kind: protocol.CellKind, New: func(id uint64, now time.Time) actors.Core { return cell.New(rules, geo.Cell(id), now) }},
+		{Kind: protocol.MirrorKind, New: func(uint64, time.Time) actors.Core { return cell.NewMirror(rules) }},
 	}, nil, nil)
 	require.NoError(b, err)
 	b.Cleanup(func() { _ = c.host.Close(context.Background()) })
 	for i := range people {
-		c.host.Start(actors.User(presence.UserID(i+1)), &actors.Attach{Conn: model.ConnID(i + 1), Device: "phone"})
+		c.host.Start(protocol.User(presence.UserID(i+1)), &protocol.Attach{Conn: model.ConnID(i + 1), Device: "phone"})
 	}
 	c.move()
 	c.pass(time.Second)
@@ -86,7 +89,7 @@ func (c *crowd) move() {
 	for i := range c.people {
 		id := presence.UserID(i + 1)
 		at := geo.Offset(c.middle, float64(i*7919%1800), float64(i*104729%360)+float64(c.step)*1.5)
-		c.host.Send(actors.User(id), report(id, model.ConnID(i+1), "phone", newFix(at, uint64(c.step), now), now))
+		c.host.Send(protocol.User(id), report(id, model.ConnID(i+1), "phone", newFix(at, uint64(c.step), now), now))
 	}
 	require.NoError(c.b, c.host.Quiesce(context.Background()))
 }
@@ -95,7 +98,7 @@ func (c *crowd) move() {
 func (c *crowd) meet() {
 	until := presence.Millis(c.now().Add(12 * time.Hour).UnixMilli())
 	for i := range c.people {
-		c.host.Send(actors.User(presence.UserID(i+1)), &actors.SeeStrangers{Meeting: model.Meeting{Until: until, Name: "Kim"}})
+		c.host.Send(protocol.User(presence.UserID(i+1)), &protocol.SeeStrangers{Meeting: model.Meeting{Until: until, Name: "Kim"}})
 	}
 	require.NoError(c.b, c.host.Quiesce(context.Background()))
 }
@@ -117,7 +120,7 @@ func (c *crowd) tick() time.Duration {
 	return cpuTime() - before
 }
 
-// Welcome and what follows implement host.Clients and host.Loader.
+// Welcome and what follows implement builtin.Clients and builtin.Loader.
 func (c *crowd) Welcome(model.ConnID, *model.Welcome) {}
 func (c *crowd) Push(model.ConnID, *model.Change)     {}
 func (c *crowd) Close(model.ConnID, model.CloseCode)  {}
@@ -130,20 +133,20 @@ func (c *crowd) Notify(_ model.ConnID, n model.Notice) {
 	}
 }
 
-func (c *crowd) LoadFriends(_ context.Context, id presence.UserID) *actors.FriendsLoaded {
-	return &actors.FriendsLoaded{Self: publicID(id), AsOf: 1}
+func (c *crowd) LoadFriends(_ context.Context, id presence.UserID) *protocol.FriendsLoaded {
+	return &protocol.FriendsLoaded{Self: publicID(id), AsOf: 1}
 }
 
-func (c *crowd) LoadFriend(_ context.Context, _, friend presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend}}
+func (c *crowd) LoadFriend(_ context.Context, _, friend presence.UserID) *protocol.FriendLoaded {
+	return &protocol.FriendLoaded{Friendship: model.Friendship{Friend: friend}}
 }
 
-func (c *crowd) Remember(context.Context, presence.UserID, *actors.Remembering) *actors.Remembered {
-	return &actors.Remembered{}
+func (c *crowd) Remember(context.Context, presence.UserID, *protocol.Remembering) *protocol.Remembered {
+	return &protocol.Remembered{}
 }
 
-func (c *crowd) Permit(_ context.Context, _ presence.UserID, p *actors.Permitting) *actors.Permitted {
-	return &actors.Permitted{From: p.From}
+func (c *crowd) Permit(_ context.Context, _ presence.UserID, p *protocol.Permitting) *protocol.Permitted {
+	return &protocol.Permitted{From: p.From}
 }
 
 func heap() float64 {

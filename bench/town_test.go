@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -121,20 +121,20 @@ func publicID(id presence.UserID) presence.PublicID {
 
 func device() model.DeviceID { return model.DeviceID(strings.Clone("phone")) }
 
-// LoadFriends implements host.Loader.
-func (t *town) LoadFriends(_ context.Context, id presence.UserID) *actors.FriendsLoaded {
+// LoadFriends implements builtin.Loader.
+func (t *town) LoadFriends(_ context.Context, id presence.UserID) *protocol.FriendsLoaded {
 	mine := t.friends[id-1]
 	all := make([]model.Friendship, len(mine))
 	for i, f := range mine {
 		all[i] = model.Friendship{Friend: f, Public: publicID(f), Rev: 1}
 	}
-	return &actors.FriendsLoaded{Self: publicID(id), Friends: all, AsOf: 1}
+	return &protocol.FriendsLoaded{Self: publicID(id), Friends: all, AsOf: 1}
 }
 
-// LoadFriend implements host.Loader.
-func (t *town) LoadFriend(_ context.Context, id, friend presence.UserID) *actors.FriendLoaded {
+// LoadFriend implements builtin.Loader.
+func (t *town) LoadFriend(_ context.Context, id, friend presence.UserID) *protocol.FriendLoaded {
 	_, friends := slices.BinarySearch(t.friends[id-1], friend)
-	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend, Public: publicID(friend), Rev: 1}, Friends: friends}
+	return &protocol.FriendLoaded{Friendship: model.Friendship{Friend: friend, Public: publicID(friend), Rev: 1}, Friends: friends}
 }
 
 // newFix is a fix as a phone sends it.
@@ -147,20 +147,20 @@ func newFix(at geo.Point, seq uint64, now time.Time) model.Fix {
 }
 
 // report is a fix as the gateway hands it to a user's actor.
-func report(user presence.UserID, conn model.ConnID, dev model.DeviceID, fix model.Fix, now time.Time) *actors.Report {
-	return &actors.Report{Batch: &model.Batch{
+func report(user presence.UserID, conn model.ConnID, dev model.DeviceID, fix model.Fix, now time.Time) *protocol.Report {
+	return &protocol.Report{Batch: &model.Batch{
 		User: user, Device: dev, Conn: conn, Fixes: []model.Fix{fix}, Received: presence.Micros(now.UnixMicro()),
 	}}
 }
 
-// Remember implements host.Loader: nobody here shares an area.
-func (t *town) Remember(context.Context, presence.UserID, *actors.Remembering) *actors.Remembered {
-	return &actors.Remembered{}
+// Remember implements builtin.Loader: nobody here shares an area.
+func (t *town) Remember(context.Context, presence.UserID, *protocol.Remembering) *protocol.Remembered {
+	return &protocol.Remembered{}
 }
 
-// Permit implements host.Loader: nobody here meets strangers.
-func (t *town) Permit(context.Context, presence.UserID, *actors.Permitting) *actors.Permitted {
-	return &actors.Permitted{}
+// Permit implements builtin.Loader: nobody here meets strangers.
+func (t *town) Permit(context.Context, presence.UserID, *protocol.Permitting) *protocol.Permitted {
+	return &protocol.Permitted{}
 }
 
 // inRange returns the friends whom user i sees.

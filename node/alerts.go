@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/node/alerts"
 	"github.com/kith-nearby/kith/internal/node/live"
 	"github.com/kith-nearby/kith/internal/store"
@@ -43,7 +43,7 @@ func (n *Node) openAlerts(context.Context) (closer, error) {
 	stop := n.whenNotifying(func() func() { return n.common.election.Lead("silences", n.alerts.WatchSilences(n.accounts)) })
 	stopCrossings, stopExpiry := n.common.election.Lead("crossings", n.alerts.ConfirmCrossings()), task.Start(context.Background(), n.alerts.ExpireArrivals, n.alerts.RepairSOS)
 	return n.flushing(func() { stopExpiry(); stopCrossings(); stop() }, func(context.Context) error {
-		n.host.SendAll(actors.UserKind, &actors.Closing{})
+		n.host.SendAll(protocol.UserKind, &protocol.Closing{})
 		return nil
 	}), nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/app"
 	"github.com/kith-nearby/kith/internal/node/durablestore"
@@ -76,7 +77,7 @@ func (n *Node) Ask(ctx context.Context, to actors.Address, m actors.Message) (an
 // minute for an owner. An answer that is an error is returned as err. After host.ErrStopped,
 // host.ErrNoConnection or the end of ctx, the actor may have handled m.
 func (n *Node) Request(ctx context.Context, to actors.Target, m actors.Message) (answer any, err error) {
-	return n.app.Request(ctx, n.host, to, m)
+	return n.app.Request(ctx, n.host.Host, to, m)
 }
 
 // AskRoom is Ask for the actor of a room, which it finds or starts on any node. This node must
@@ -109,7 +110,7 @@ func (n *Node) post(to actors.Address, m actors.Message, start bool) error {
 	if err := n.app.Check(to, m); err != nil {
 		return err
 	}
-	return n.host.Post(actors.Delivery{To: to, Message: m, Start: start})
+	return n.host.Post(transit.Delivery{To: to, Message: m, Start: start})
 }
 
 // checkApp is the first part, so that wrong options fail before anything else opens.
@@ -135,8 +136,8 @@ func (n *Node) openDurable(context.Context) (closer, error) {
 }
 
 func (n *Node) openApp(context.Context) (closer, error) {
-	place := func(ctx context.Context) { n.app.Run(ctx, n.host) }
-	wake := func(ctx context.Context) { n.app.WakeDurable(ctx, n.host, n.durable) }
+	place := func(ctx context.Context) { n.app.Run(ctx, n.host.Host) }
+	wake := func(ctx context.Context) { n.app.WakeDurable(ctx, n.host.Host, n.durable) }
 	return stopping(task.Start(context.Background(), place, wake, n.app.Rooms.Run, n.app.Rooms.RunEnded, n.app.Rooms.Survey)), nil
 }
 

@@ -13,4 +13,4 @@ func Ask[A any](ctx context.Context, n *Node, to actors.Target, q actors.Query[A
 
 // Tell is [Node.Start] for a durable actor. It does not block, and delivery is at most once: m
 // can be lost while the actor moves or the database is down. An error means that m was not sent.
-func (n *Node) Tell(to actors.Name, m actors.Message) error { return n.app.Tell(n.host, to, m) }
+func (n *Node) Tell(to actors.Name, m actors.Message) error { return n.app.Tell(n.host.Host, to, m) }

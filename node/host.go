@@ -10,6 +10,10 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/port"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/alerts"
@@ -23,12 +27,13 @@ import (
 // hostSetup is what the host of the actors is opened with. It starts as that of a node
 // without Redis, and mode.wireHost extends it.
 type hostSetup struct {
-	users user.Config
-	rooms room.Config
-	ports host.Ports
+	users  user.Config
+	rooms  room.Config
+	ports  host.Ports
+	server builtin.Ports
 	// newUser returns the Core of a user or guest whose actor starts now.
 	newUser func(c *user.Config, id presence.UserID, now time.Time) actors.Core
-	cells   host.Placer // nil = all cells run on this node
+	cells   port.Placer // nil = all cells run on this node
 	kinds   []host.Spec // besides those of users, rooms and strangers
 }
 
@@ -37,7 +42,7 @@ func (n *Node) newHostSetup() *hostSetup {
 	users.Radius, users.MaxRadius = float32(n.cfg.Presence.RadiusM), float32(n.cfg.Presence.MaxRadiusM)
 	users.StaleAfter, users.Grace = n.cfg.Presence.StaleAfter, n.cfg.Presence.OfflineGrace
 	users.Mutual, users.MaxSpeed = n.cfg.Presence.Mutual, n.cfg.Presence.MaxSpeedMPS
-	users.Far, users.JumpHold, users.RoomCheck = n.cfg.Presence.Far, n.cfg.Presence.JumpHold, actors.RoomCheck
+	users.Far, users.JumpHold, users.RoomCheck = n.cfg.Presence.Far, n.cfg.Presence.JumpHold, protocol.RoomCheck
 	users.Dwell, users.ResumeAt, users.Crowded = n.cfg.Presence.Dwell, n.now().Add(alerts.ResendTime), socket.CrowdOf(n.hub)
 	rooms := room.Default()
 	rooms.Silence, rooms.PerS = n.roomSilence(), n.cfg.Gateway.FixesPerS
@@ -47,7 +52,8 @@ func (n *Node) newHostSetup() *hostSetup {
 	host.HandleCall(services, counsel.ResumeStays)
 	return &hostSetup{
 		users: users, rooms: rooms,
-		ports: host.Ports{Clients: n.hub, Services: services, Loader: n.loader(), Publisher: n.common.webhooks, Teller: n.hub, Counsel: counsel},
+		ports:  host.Ports{Services: services},
+		server: builtin.Ports{Clients: n.hub, Loader: n.loader(), Publisher: n.common.webhooks, Teller: n.hub, Counsel: counsel},
 		newUser: func(c *user.Config, id presence.UserID, now time.Time) actors.Core {
 			return user.New(c, id, n.common.sessions.Next(now))
 		},
@@ -57,9 +63,9 @@ func (n *Node) newHostSetup() *hostSetup {
 func (n *Node) openHost(context.Context) (_ closer, err error) {
 	s := n.newHostSetup()
 	if n.mode.wireHost(s); !s.users.Cached {
-		s.ports.Loader = loader.Local{Loader: n.loader()}
+		s.server.Loader = loader.Local{Loader: n.loader()}
 	}
-	s.ports.Loader = holds.Loader{Loader: s.ports.Loader, Table: &n.holds}
+	s.server.Loader = holds.Loader{Loader: s.server.Loader, Table: &n.holds}
 	if err := s.users.Validate(); err != nil {
 		return nil, fmt.Errorf("presence: %w", err)
 	}
@@ -75,8 +81,8 @@ func (n *Node) openHost(context.Context) (_ closer, err error) {
 	s.users.Strangers, s.users.Published = n.strangers, n.common.webhooks.Any()
 	n.connectFeed(s.ports.Services, &s.users)
 	n.lastKnown.Connect(s.ports.Services, &s.users)
-	n.alerts.Connect(s.ports.Services, &s.users, s.ports.Loader)
-	n.app.Rooms.Connect(s.ports.Services, n.store, n.users.Load, n.now, n.log)
+	n.alerts.Connect(s.ports.Services, &s.users, s.server.Loader)
+	n.app.Rooms.Connect(s.ports.Services, n.store, func() *host.Host { return n.users.Load().Host }, n.now, n.log)
 	n.app.Rooms.Observe(n.cfg.Node.Name, n.metrics)
 	app.ConnectDurable(s.ports.Services, n.durable)
 	s.rooms.Kinds = &n.app.Rooms
@@ -88,7 +94,7 @@ func (n *Node) openHost(context.Context) (_ closer, err error) {
 	c.Now = n.now
 	specs := []host.Spec{kinds.Users(newUser, n.cfg.Presence.OfflineGrace), kinds.Rooms(&s.rooms)}
 	specs = slices.Concat(specs, kinds.Strangers(n.strangers, s.cells), s.kinds, n.app.Specs())
-	if n.host, err = host.Open(c, s.ports, specs, n.metrics, n.log); err != nil {
+	if n.host, err = hosting.Open(c, s.ports, s.server, specs, n.metrics, n.log); err != nil {
 		return nil, err
 	}
 	n.users.Store(n.host)

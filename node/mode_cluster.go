@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/ledger"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
@@ -84,9 +85,9 @@ func (m *clusterMode) join(context.Context) error {
 func (m *clusterMode) wireHost(s *hostSetup) {
 	m.wireRegistry(s, func(c *registry.Config) *ledger.State { return ledger.NewShared(c, m.others.NodeOf) })
 	s.users.RoomsShared, s.users.Routed, s.rooms.Shared = true, true, true
-	s.cells, s.ports.Loader, s.ports.Remote = &m.others.Cells, m.others.Timed(s.ports.Loader), m.others.Courier
+	s.cells, s.server.Loader, s.ports.Remote = &m.others.Cells, m.others.Timed(s.server.Loader), m.others.Courier
 	m.n.listings.Members = m.others
-	s.ports.Fencer = routing.Fencer{Fence: m.n.fence, Store: m.n.store}
+	s.server.Fencer = routing.Fencer{Fence: m.n.fence, Store: m.n.store}
 	host.HandleCall(s.ports.Services, m.homes.Forward)
 	host.HandleCast(s.ports.Services, m.homes.Park)
 	host.HandleCast(s.ports.Services, m.homes.CountGreetings)
@@ -94,7 +95,7 @@ func (m *clusterMode) wireHost(s *hostSetup) {
 		if m.homes.Departed(id) {
 			return user.Departed{User: id}
 		}
-		return user.New(c, id, model.Session(now.UnixMicro())) // actors.Claimed replaces its session number
+		return user.New(c, id, model.Session(now.UnixMicro())) // protocol.Claimed replaces its session number
 	}
 }
 
@@ -175,7 +176,7 @@ func (m *clusterMode) stands(before, now *registry.Standing) {
 		// The users have to connect again, to any node. If gossip still shows other
 		// nodes, or never did, Redis has only lost the registration. Then the users stay, and their
 		// cache entries are written again.
-		m.n.host.Everyone(0, &actors.Fenced{})
+		m.n.host.Everyone(0, &protocol.Fenced{})
 	}
 	if now.Lost || now.Phase == registry.Fenced { // the cache may notice the loss only later
 		m.homes.Doubt()

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/ledger"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/node/doctor"
@@ -112,7 +112,7 @@ func (m *redisMode) wireHost(s *hostSetup) { m.wireRegistry(s, ledger.New) }
 
 func (m *redisMode) wireRegistry(s *hostSetup, newLedger func(*registry.Config) *ledger.State) {
 	s.users.Cached, s.rooms.Listed = true, true
-	s.ports.Locator, s.ports.Cacher, s.ports.Commander, s.ports.Stander = m.homes, m.homes, m.place, m.place
+	s.server.Locator, s.server.Cacher, s.server.Commander, s.server.Stander = m.homes, m.homes, m.place, m.place
 	s.kinds = append(s.kinds, m.place.Kinds(m.n.cfg.Node.Name, m.n.cfg.Liveness.Durations(), newLedger, m.n.fail)...)
 }
 
@@ -143,9 +143,9 @@ func (m *redisMode) stands(before, now *registry.Standing) {
 }
 
 func (m *redisMode) tellActors(before, now *registry.Standing) {
-	m.n.host.Send(actors.Ledger, &actors.Stood{Standing: *now})
+	m.n.host.Send(protocol.Ledger, &protocol.Stood{Standing: *now})
 	if before.Draining && !now.Draining { // the instance's actor has restarted
-		m.n.host.Send(actors.Self, &actors.Drain{})
+		m.n.host.Send(protocol.Self, &protocol.Drain{})
 	}
 	if now.Exit && !before.Exit {
 		m.n.fail(liveness.ExitReason(now))

@@ -16,9 +16,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/feed/publisher"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
@@ -111,8 +112,8 @@ type Node struct {
 	leads     *leads.Writer
 	lastKnown *lastknown.Positions
 	alerts    alerts.Service
-	host      *host.Host
-	users     atomic.Pointer[host.Host] // the same host; nil until it runs, since the cache may call earlier
+	host      *hosting.Host
+	users     atomic.Pointer[hosting.Host] // the same host; nil until it runs, since the cache may call earlier
 	accounts  *account.Accounts
 	holds     holds.Table
 	keys      *account.Keys
@@ -212,7 +213,7 @@ func (n *Node) Close(ctx context.Context) error {
 	n.closeOnce.Do(func() {
 		n.ready.Set(status.Draining)
 		n.app.BeforeDrain(ctx)
-		n.host.Send(actors.Self, &actors.Drain{})
+		n.host.Send(protocol.Self, &protocol.Drain{})
 		moved := n.mode.moveUsers(ctx)
 		before, cancel := task.Share(ctx, 2)
 		defer cancel()

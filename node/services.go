@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -52,7 +53,7 @@ func (n *Node) openAccounts(context.Context) (_ closer, err error) {
 	n.holds.Observe = n.ready.Choices.Note
 	n.accounts = &account.Accounts{
 		Store: n.store, Names: n.common.names, AutoCreate: n.cfg.Auth.AutoCreate, Mutual: n.cfg.Presence.Mutual, Grace: n.cfg.Presence.OfflineGrace,
-		Tell: n.host.Send, TellRooms: func(m actors.Message) { n.host.Send(actors.AllRooms, m) }, Now: n.now,
+		Tell: n.host.Send, TellRooms: func(m actors.Message) { n.host.Send(protocol.AllRooms, m) }, Now: n.now,
 		InspectAll: n.views.InspectAll, InspectUsers: n.views.InspectUsers, Inspect: n.views.Inspect, NoClientFriends: !n.cfg.Auth.AllowsClientFriends(),
 	}
 	n.changes = &changes.Applier{
@@ -113,7 +114,7 @@ func (n *Node) openStats(context.Context) (closer, error) {
 
 // roomSilence is how long a room keeps a peer whose actor has stopped reporting.
 func (n *Node) roomSilence() time.Duration {
-	return actors.RoomCheck + actors.RoomPatience + n.cfg.Presence.OfflineGrace
+	return protocol.RoomCheck + protocol.RoomPatience + n.cfg.Presence.OfflineGrace
 }
 
 // openRooms starts the room service and its background jobs.

@@ -4,12 +4,14 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 // monitor travels to its target behind the watcher's messages, and returns as a fired.
 // Faults apply in both directions, so a World may lose a Down.
 type monitor struct {
-	actors.Watch
+	transit.Watch
 	given    actors.Address // to Monitor
 	target   actors.Address
 	attached bool
@@ -25,7 +27,7 @@ func (w *World) monitor(watcher actors.Address, e *actors.Effect) {
 	if e.Kind == actors.Demonitor {
 		w.monitors = slices.DeleteFunc(w.monitors, same)
 	} else if !slices.ContainsFunc(w.monitors, same) {
-		m := &monitor{Watch: actors.Watch{Watcher: watcher}, given: e.To, target: w.route(watcher, e.To)}
+		m := &monitor{Watch: transit.Watch{Watcher: watcher}, given: e.To, target: w.route(watcher, e.To)}
 		if w.isPredecessor(watcher, e.To) {
 			m.target = e.To
 		}
@@ -67,7 +69,7 @@ func (w *World) fire(m *monitor, why actors.ExitReason, moved bool) {
 // remove removes actors at the same instant, and tells the survivors that monitor them.
 func (w *World) remove(why actors.ExitReason, moved bool, all ...actors.Address) {
 	for _, to := range all {
-		if core, ok := w.cores[to].(actors.Releaser); ok {
+		if core, ok := w.cores[to].(scratch.Releaser); ok {
 			core.Release()
 		}
 		delete(w.cores, to)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -38,7 +39,7 @@ type Room struct {
 const testOwner = "owner"
 
 var (
-	roomItself = actors.Room(1)
+	roomItself = protocol.Room(1)
 	roomActor  = actors.Address{Kind: actors.FirstAppKind, ID: roomItself.ID}
 )
 
@@ -96,7 +97,7 @@ func (r *Room) Stall() { r.world.Freeze(roomActor) }
 
 // Drain moves the room to another node, as a deploy does. The actor stops, and begins again as after Restart.
 func (r *Room) Drain() {
-	r.step(&actors.Grant{Revoked: true})
+	r.step(&protocol.Grant{Revoked: true})
 	r.world.Thaw(roomActor)
 	r.RunFor(0)
 	r.Restart()
@@ -176,7 +177,7 @@ func (r *Room) Say(user presence.PublicID, text string, data []byte) {
 func (r *Room) Signal(user presence.PublicID, data []byte) {
 	if _, online := r.peers[user]; !online || !json.Valid(data) {
 		r.refuse(errors.New("a signal needs a peer who has joined, and JSON"))
-	} else if r.open().Signal(presence.Millis(r.Now().UnixMilli()), user, slices.Clone(data)) != actors.NotRefused {
+	} else if r.open().Signal(presence.Millis(r.Now().UnixMilli()), user, slices.Clone(data)) != protocol.NotRefused {
 		r.refuse(errors.New("too many events wait for the actor"))
 	}
 	r.step(&actors.Tick{})
@@ -193,7 +194,7 @@ func (r *Room) Erase(user presence.PublicID) {
 }
 
 // Close ends the room.
-func (r *Room) Close() { r.step(&actors.CloseRoom{}) }
+func (r *Room) Close() { r.step(&protocol.CloseRoom{}) }
 
 // Send delivers a message to the actor.
 func (r *Room) Send(m actors.Message) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -21,10 +22,10 @@ type modelRoom struct {
 func (r *modelRoom) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	ms := presence.Millis(now.UnixMilli())
 	switch m.(type) {
-	case *actors.CloseRoom:
+	case *protocol.CloseRoom:
 		r.end(now, presence.WhyClosed, out)
 		return
-	case *actors.Grant:
+	case *protocol.Grant:
 		r.driver.Revoke()
 		out.Stop()
 		return
@@ -70,13 +71,13 @@ func roleOf(user presence.PublicID) presence.Role {
 }
 
 func (r *modelRoom) Post(s actors.RoomSendAbout) {
-	why, sender := actors.NotRefused, presence.PublicID(roomactor.SenderPrefix+r.room.Kind)
+	why, sender := protocol.NotRefused, presence.PublicID(roomactor.SenderPrefix+r.room.Kind)
 	repeats := func(m *presence.RoomMessage) bool { return m.User == sender && m.Key == s.Key }
 	switch _, online := r.peers[s.To]; {
 	case online:
 		r.Sent = append(r.Sent, s.RoomSend)
 	case s.To != "":
-		why = actors.NotThere
+		why = protocol.NotThere
 	case !slices.ContainsFunc(r.kept, repeats):
 		r.Sent = append(r.Sent, s.RoomSend)
 		r.keep(&presence.RoomMessage{User: sender, Text: s.Text, Data: s.Data, Key: s.Key, About: s.Users})
@@ -137,7 +138,7 @@ func (r *Room) serve(from actors.Address, e *actors.Effect) {
 func (r *Room) carryOut(c roomactor.Command) error {
 	switch {
 	case c.Kick == "":
-		r.world.Later(roomItself, &actors.CloseRoom{})
+		r.world.Later(roomItself, &protocol.CloseRoom{})
 	case c.Kick == testOwner:
 		return roomactor.ErrKickOwner
 	case !slices.Contains(r.members, c.Kick):

@@ -1,6 +1,6 @@
 // Package actorstest runs many Cores in one test, from one seed: a World. It
-// delivers what they send with delay, out of order, twice or not at all, and
-// tells both ends of a loss as a link does. Time is virtual. Everything that
+// delivers what they send with delay, out of order, twice or not at all.
+// Time is virtual. Everything that
 // happens follows from the seed, so a failing seed can be run again. Actors may
 // have clocks of their own, stand still for a while, and die together, as those
 // of one process do.
@@ -19,9 +19,9 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/port"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
 	"github.com/kith-nearby/kith/internal/mesh"
-	"github.com/kith-nearby/kith/internal/model"
-	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -33,48 +33,28 @@ type Faults struct {
 	Delay     time.Duration // each takes up to this long
 	Reorder   bool          // a later message may overtake an earlier one
 	Duplicate float64       // share of messages that arrive twice
-	Drop      float64       // share that is lost; both ends get a Resync afterwards
+	Drop      float64       // share that is lost
 	// Database is the share of the loads and saves of durable actors that fail. Half of those
 	// have taken effect.
 	Database float64
-}
-
-// Loader answers what Cores ask the store.
-type Loader interface {
-	LoadFriends(id presence.UserID) *actors.FriendsLoaded
-	LoadFriend(id, friend presence.UserID) *actors.FriendLoaded
 }
 
 // World runs Cores. Its fields are set before the first Start.
 type World struct {
 	Rand    *rand.Rand
 	Faults  Faults
-	Loader  Loader
 	Factory func(to actors.Address, now time.Time) actors.Core
-	// Remember keeps a Place; nil = all are kept, and none is ever loaded.
-	Remember func(id presence.UserID, r *actors.Remembering) error
-	// Permit says from where a user may look at strangers.
-	Permit func(id presence.UserID, p *actors.Permitting) *actors.Permitted
-	// Consult does what a room wishes of the store; nil = there are no rooms.
-	Consult func(room model.RoomKey, w *actors.RoomWish) *actors.Consulted
 	// Watch sees every effect as it is applied, in order.
 	Watch func(from actors.Address, e *actors.Effect)
-	// Cache is where those are found whom a Core knows by name. nil = there is none,
-	// and whoever runs is online.
-	Cache *Cache
-	// Do carries out a command; whoever does answers with Answer. nil = commands
-	// get no answer.
-	Do func(from actors.Address, c registry.Command)
-	// Stand hears how an instance stands. May be nil.
-	Stand func(from actors.Address, s *registry.Standing)
 	// Route turns the address that an actor sends to into that of an actor of this
 	// World, where several nodes have one of the same name. nil = they are the same.
 	Route func(from, to actors.Address) actors.Address
 
 	// Post carries what actors send. nil = the World does, with its Faults.
 	Post func(from, to actors.Address, m actors.Message)
-	// Found sees each answer to a Locate before the one who asked. May be nil.
-	Found func(by actors.Address, l *actors.Located)
+
+	// Server simulates the actors that are built into a node. It is nil in an application's tests.
+	Server port.Simulation
 
 	// Unfenced lets a stale copy of a durable actor commit, which no node does. A test of the
 	// application's invariants should fail with it.
@@ -83,7 +63,7 @@ type World struct {
 	Crashes []error
 
 	Now     time.Time
-	Counts  [actors.Counters]uint64
+	Counts  scratch.Counts
 	Trace   []string // what was delivered, without positions; kept when Tracing
 	Tracing bool
 
@@ -96,7 +76,7 @@ type World struct {
 	last    map[[2]actors.Address]time.Time // latest arrival per pair, for order
 	sent    uint64
 	out     actors.Outbox
-	shared  actors.Shared
+	shared  scratch.Shared
 	asking  actors.Ask // of the next Step
 	lastID  uint64     // given by Spawn
 	replies map[actors.Ask]any
@@ -138,6 +118,7 @@ type parcel struct {
 	m     actors.Message
 	do    func() // instead of a message
 	timer bool   // Rest does not wait for it
+	loss  bool   // it reports a lost message
 }
 
 // timer is when an actor is to be woken, in the World's time.
@@ -266,14 +247,15 @@ func (w *World) next(end time.Time) bool {
 	if waiting := w.flight; len(waiting) > 0 && !waiting[0].at.After(due) && !waiting[0].at.After(end) {
 		p := heap.Pop(&w.flight).(*parcel)
 		w.Now = later(p.at, w.Now)
+		if p.loss {
+			delete(w.resyncs, p.to)
+		}
 		switch m := p.m.(type) {
 		case nil:
 			p.do()
 			return true
 		case *late:
 			p.m = m.ask()
-		case *actors.Resync:
-			delete(w.resyncs, p.to)
 		}
 		w.deliver(p.to, p.life, p.m)
 		return true
@@ -396,19 +378,14 @@ func describe(m actors.Message) string {
 
 func (w *World) apply(from actors.Address, e *actors.Effect) {
 	if w.Tracing {
-		w.Trace = append(w.Trace, fmt.Sprintf("%s %v    %v", w.Now.Format("15:04:05.000"), from, e))
+		w.Trace = append(w.Trace, fmt.Sprintf("%s %v    %v", w.Now.Format("15:04:05.000"), from, w.effectText(e)))
 	}
 	if w.Watch != nil {
 		w.Watch(from, e)
 	}
-	id, friend, users := presence.UserID(from.ID), e.User, e.Users // the effect is reused
-	names, _ := e.Value.([]presence.PublicID)
 	switch e.Kind {
 	case actors.Start:
 		w.carry(from, w.route(from, e.To), w.letterOf(from, e))
-	case actors.Consult:
-		room, wish := model.RoomKey(from.ID), e.Value.(*actors.RoomWish)
-		w.answer(from, func() actors.Message { return w.Consult(room, wish) })
 	case actors.Send:
 		to := e.To
 		if w.Route != nil {
@@ -419,39 +396,8 @@ func (w *World) apply(from actors.Address, e *actors.Effect) {
 		} else {
 			w.carry(from, w.route(from, to), w.letterOf(from, e))
 		}
-	case actors.Permit:
-		m := w.Permit(id, e.Value.(*actors.Permitting))
-		w.answer(from, func() actors.Message { return m })
 	case actors.Timer:
 		w.arm(from, w.global(from, e.At))
-	case actors.Do:
-		if w.Do != nil {
-			w.Do(from, e.Value.(registry.Command))
-		}
-	case actors.Stand:
-		if w.Stand != nil {
-			w.Stand(from, e.Value.(*registry.Standing))
-		}
-	case actors.LoadFriends:
-		w.answer(from, func() actors.Message { return w.Loader.LoadFriends(id) })
-	case actors.LoadFriend:
-		w.answer(from, func() actors.Message { return w.Loader.LoadFriend(id, friend) })
-	case actors.Remember:
-		m := &actors.Remembered{}
-		if w.Remember != nil {
-			m.Err = w.Remember(id, e.Value.(*actors.Remembering))
-		}
-		w.answer(from, func() actors.Message { return m })
-	case actors.Locate:
-		w.answer(from, func() actors.Message {
-			l := w.locate(users, names)
-			if w.Found != nil {
-				w.Found(from, l)
-			}
-			return l
-		})
-	case actors.Cache, actors.Uncache:
-		w.cache(from, e)
 	case actors.Reply:
 		if !w.respond(e.Ask, e.Value, nil) {
 			w.replies[e.Ask] = e.Value
@@ -466,25 +412,21 @@ func (w *World) apply(from actors.Address, e *actors.Effect) {
 		}
 	case actors.Monitor, actors.Demonitor:
 		w.monitor(from, e)
+	default:
+		w.Server.Apply(from, e)
 	}
 }
 
-func (w *World) locate(ids []presence.UserID, names []presence.PublicID) *actors.Located {
-	if w.Cache != nil && names != nil {
-		return w.Cache.locate(w.Now, ids, names)
+func (w *World) effectText(e *actors.Effect) string {
+	if w.Server == nil {
+		return e.String()
 	}
-	located := &actors.Located{Asked: ids}
-	for _, id := range ids {
-		if w.cores[actors.User(id)] != nil {
-			located.Online = append(located.Online, id)
-		}
-	}
-	return located
+	return w.Server.Text(e)
 }
 
-// answer asks now or at the end of the delay, whichever the seed says, since a
-// real answer may be from either side of a change made meanwhile.
-func (w *World) answer(to actors.Address, ask func() actors.Message) {
+// AnswerLater delivers the answer of a service to the current life of an actor, within the delay. It calls ask now or
+// on arrival, as the seed says, since a real answer may be from either side of a change that is made meanwhile.
+func (w *World) AnswerLater(to actors.Address, ask func() actors.Message) {
 	if m := ask(); w.Rand.IntN(2) == 0 {
 		w.post(to, w.life[to], m, w.delay())
 		return
@@ -494,7 +436,7 @@ func (w *World) answer(to actors.Address, ask func() actors.Message) {
 
 // late is a question to the store or directory that is answered on arrival.
 type late struct {
-	actors.Resync
+	actors.Msg
 	ask func() actors.Message
 }
 
@@ -531,10 +473,17 @@ func (w *World) carryInOrder(from, to actors.Address, m actors.Message) {
 // resync tells one end of a loss, some time after it. One that is on its way
 // already serves for this loss too, as one reset of a link serves for all.
 func (w *World) resync(to actors.Address) {
-	if !w.resyncs[to] {
-		w.resyncs[to] = true
-		w.post(to, 0, &actors.Resync{}, w.delay()+w.Faults.Delay+time.Duration(w.Rand.Int64N(int64(pace))))
+	if w.resyncs[to] {
+		return
 	}
+	w.resyncs[to] = true
+	w.sent++
+	delay := w.delay() + w.Faults.Delay + time.Duration(w.Rand.Int64N(int64(pace)))
+	p := &parcel{at: w.Now.Add(delay), order: w.sent, to: to, loss: true, do: func() {}}
+	if w.Server != nil { // an application's actors are not told
+		p.m = w.Server.Lost()
+	}
+	heap.Push(&w.flight, p)
 }
 
 func (w *World) delay() time.Duration {

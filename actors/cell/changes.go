@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -13,20 +13,20 @@ import (
 // fit one batch of the link.
 const partSize = 256
 
-func byPlace(a, b actors.Passer) int {
+func byPlace(a, b protocol.Passer) int {
 	return cmp.Or(cmp.Compare(a.Place, b.Place), cmp.Compare(a.User, b.User))
 }
 
-func bySquare(a, b *actors.Crowd) int {
+func bySquare(a, b *protocol.Crowd) int {
 	return cmp.Or(cmp.Compare(a.At.Lat, b.At.Lat), cmp.Compare(a.At.Lng, b.At.Lng), cmp.Compare(a.Pool, b.Pool))
 }
 
 // difference returns the changes that turn the crowds was into is. Both are in order of bySquare.
 // The unchanged people of is take the strings of was, which the local mirror also holds.
-func difference(was, is []*actors.Crowd) (changes []*actors.Crowd) {
+func difference(was, is []*protocol.Crowd) (changes []*protocol.Crowd) {
 	for _, c := range was {
 		if _, stays := slices.BinarySearchFunc(is, c, bySquare); !stays {
-			changes = append(changes, changeOf(c.People, &actors.Crowd{At: c.At, Pool: c.Pool}))
+			changes = append(changes, changeOf(c.People, &protocol.Crowd{At: c.At, Pool: c.Pool}))
 		}
 	}
 	for _, c := range is {
@@ -40,8 +40,8 @@ func difference(was, is []*actors.Crowd) (changes []*actors.Crowd) {
 }
 
 // changeOf compares two states of one crowd. A person who has changed is in both Gone and People.
-func changeOf(was []actors.Passer, is *actors.Crowd) *actors.Crowd {
-	change := &actors.Crowd{At: is.At, Pool: is.Pool}
+func changeOf(was []protocol.Passer, is *protocol.Crowd) *protocol.Crowd {
+	change := &protocol.Crowd{At: is.At, Pool: is.Pool}
 	for rest := is.People; len(was)+len(rest) > 0; {
 		switch {
 		case len(was) > 0 && len(rest) > 0 && was[0] == rest[0]:
@@ -57,8 +57,8 @@ func changeOf(was []actors.Passer, is *actors.Crowd) *actors.Crowd {
 }
 
 // split divides crowds into at least one part of up to partSize entries.
-func split(crowds []*actors.Crowd) [][]*actors.Crowd {
-	parts, room := make([][]*actors.Crowd, 1), partSize
+func split(crowds []*protocol.Crowd) [][]*protocol.Crowd {
+	parts, room := make([][]*protocol.Crowd, 1), partSize
 	for _, c := range crowds {
 		for gone, people := c.Gone, c.People; len(gone)+len(people) > 0; {
 			if room == 0 {
@@ -67,7 +67,7 @@ func split(crowds []*actors.Crowd) [][]*actors.Crowd {
 			g := min(len(gone), room)
 			p := min(len(people), room-g)
 			last := &parts[len(parts)-1]
-			*last = append(*last, &actors.Crowd{At: c.At, Pool: c.Pool, Gone: gone[:g], People: people[:p]})
+			*last = append(*last, &protocol.Crowd{At: c.At, Pool: c.Pool, Gone: gone[:g], People: people[:p]})
 			gone, people, room = gone[g:], people[p:], room-g-p
 		}
 	}
@@ -75,13 +75,13 @@ func split(crowds []*actors.Crowd) [][]*actors.Crowd {
 }
 
 // apply replaces the crowds that the pieces of an answer change. It modifies no Crowd.
-func apply(crowds map[geo.Point]*actors.Crowd, pieces []*actors.Crowd) {
-	bySquare := map[geo.Point][]*actors.Crowd{}
+func apply(crowds map[geo.Point]*protocol.Crowd, pieces []*protocol.Crowd) {
+	bySquare := map[geo.Point][]*protocol.Crowd{}
 	for _, piece := range pieces {
 		bySquare[piece.At] = append(bySquare[piece.At], piece)
 	}
 	for at, pieces := range bySquare {
-		var was []actors.Passer
+		var was []protocol.Passer
 		if c := crowds[at]; c != nil {
 			was = c.People
 		}
@@ -92,13 +92,13 @@ func apply(crowds map[geo.Point]*actors.Crowd, pieces []*actors.Crowd) {
 			}
 			size += len(piece.People)
 		}
-		people := append(make([]actors.Passer, 0, size), was...)
-		people = slices.DeleteFunc(people, func(p actors.Passer) bool { return gone[p.User] })
+		people := append(make([]protocol.Passer, 0, size), was...)
+		people = slices.DeleteFunc(people, func(p protocol.Passer) bool { return gone[p.User] })
 		for _, piece := range pieces {
 			people = append(people, piece.People...)
 		}
 		slices.SortFunc(people, byPlace)
-		if crowds[at] = (&actors.Crowd{At: at, Pool: pieces[0].Pool, People: people}); len(people) == 0 {
+		if crowds[at] = (&protocol.Crowd{At: at, Pool: pieces[0].Pool, People: people}); len(people) == 0 {
 			delete(crowds, at)
 		}
 	}

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -22,10 +22,10 @@ type image struct {
 	known   bool            // whether it has answered since
 	failure string          // of that answer
 	active  time.Time       // when the last question left, or the last part arrived
-	crowds  map[geo.Point]*actors.Crowd
+	crowds  map[geo.Point]*protocol.Crowd
 
 	arriving answerID
-	parts    map[int][]*actors.Crowd // of that answer, until it is complete
+	parts    map[int][]*protocol.Crowd // of that answer, until it is complete
 
 	waited []*view // which wait for its answer
 	missed []*view // which were shown without it at this tick
@@ -47,7 +47,7 @@ func (c *image) due(now time.Time, tick int64) bool {
 }
 
 // expects reports whether m belongs to an answer that the image lacks.
-func (c *image) expects(m *actors.CrowdShown) bool {
+func (c *image) expects(m *protocol.CrowdShown) bool {
 	if c.known || m.Asked != c.asked {
 		return false
 	}
@@ -57,23 +57,23 @@ func (c *image) expects(m *actors.CrowdShown) bool {
 }
 
 // take adds a part, and applies the answer if it is then complete. side is that of the mirror's privacy cells.
-func (c *image) take(now time.Time, m *actors.CrowdShown, side int) {
+func (c *image) take(now time.Time, m *protocol.CrowdShown, side int) {
 	if id := (answerID{m.Node, m.Life, m.Tick, m.Full, m.Failure, m.LastPart}); c.parts == nil || id != c.arriving {
-		c.arriving, c.parts = id, map[int][]*actors.Crowd{}
+		c.arriving, c.parts = id, map[int][]*protocol.Crowd{}
 	}
 	if c.parts[m.Part], c.active = m.Crowds, now; len(c.parts) <= m.LastPart {
 		return
 	}
-	var pieces []*actors.Crowd
+	var pieces []*protocol.Crowd
 	for i := range len(c.parts) {
 		pieces = append(pieces, c.parts[i]...)
 	}
 	c.node, c.life, c.since, c.known, c.failure, c.parts = m.Node, m.Life, m.Tick, true, m.Failure, nil
 	if m.Life != 0 && cmp.Or(m.Side, model.FineSide) != side {
-		c.failure, c.crowds, pieces = actors.CauseSettings, nil, nil
+		c.failure, c.crowds, pieces = protocol.CauseSettings, nil, nil
 	}
 	if m.Full || m.Life == 0 {
-		c.crowds = map[geo.Point]*actors.Crowd{}
+		c.crowds = map[geo.Point]*protocol.Crowd{}
 	}
 	apply(c.crowds, pieces)
 	if c.failure != "" {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -35,10 +36,10 @@ type view struct {
 	from    geo.Point // its centre
 	pool    string
 	around  []geo.Cell
-	tick    int64                // the latest at which somebody asked
-	missing int                  // of them have not answered
-	until   time.Time            // when they are waited for no longer
-	made    *actors.Surroundings // nil = no complete list at this tick
+	tick    int64                  // the latest at which somebody asked
+	missing int                    // of them have not answered
+	until   time.Time              // when they are waited for no longer
+	made    *protocol.Surroundings // nil = no complete list at this tick
 	waiting []presence.UserID
 	partial []presence.UserID // who got an incomplete list at this tick
 }
@@ -56,15 +57,15 @@ func (s *Mirror) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		s.turn(now, tick, out)
 	}
 	switch m := m.(type) {
-	case *actors.LookAround:
+	case *protocol.LookAround:
 		s.onLookAround(now, m, out)
-	case *actors.CrowdShown:
+	case *protocol.CrowdShown:
 		s.onCrowdShown(now, m, out)
 	case *actors.Tick:
 		s.wakes = time.Time{}
 		s.hurry(now, out)
 	default:
-		out.Count(actors.Unhandled, 1)
+		protocol.Count(out, protocol.Unhandled, 1)
 	}
 }
 
@@ -90,7 +91,7 @@ func (s *Mirror) turn(now time.Time, tick int64, out *actors.Outbox) {
 	}
 }
 
-func (s *Mirror) onLookAround(now time.Time, m *actors.LookAround, out *actors.Outbox) {
+func (s *Mirror) onLookAround(now time.Time, m *protocol.LookAround, out *actors.Outbox) {
 	v := s.views[square{m.From, m.Pool}]
 	if v == nil {
 		v = &view{from: m.From, pool: m.Pool, around: s.rules.Cells.Around(m.From)}
@@ -98,7 +99,7 @@ func (s *Mirror) onLookAround(now time.Time, m *actors.LookAround, out *actors.O
 	}
 	v.tick = s.tick
 	if v.made != nil {
-		out.Send(actors.User(m.User), v.made)
+		out.Send(protocol.User(m.User), v.made)
 		return
 	}
 	v.waiting = append(v.waiting, m.User)
@@ -146,16 +147,16 @@ func (s *Mirror) wakeBy(at time.Time, out *actors.Outbox) {
 
 func (s *Mirror) ask(now time.Time, c *image, out *actors.Outbox) {
 	c.asked, c.known, c.active = s.tick, false, now
-	question := &actors.ShowCrowd{Cell: c.cell, Pool: new(c.pool), Life: c.life, Since: c.since, Asked: s.tick, Side: s.rules.Side()}
+	question := &protocol.ShowCrowd{Cell: c.cell, Pool: new(c.pool), Life: c.life, Since: c.since, Asked: s.tick, Side: s.rules.Side()}
 	if s.rules.Stored { // people may linger in a cell that is not running
-		out.Start(actors.Cell(c.cell), question)
+		out.Start(protocol.Cell(c.cell), question)
 	} else {
-		out.Send(actors.Cell(c.cell), question)
+		out.Send(protocol.Cell(c.cell), question)
 	}
 }
 
 // onCrowdShown takes a part of an answer. If that completes the answer, it serves the views that lacked it.
-func (s *Mirror) onCrowdShown(now time.Time, m *actors.CrowdShown, out *actors.Outbox) {
+func (s *Mirror) onCrowdShown(now time.Time, m *protocol.CrowdShown, out *actors.Outbox) {
 	if m.Pool == nil { // every question of a mirror names its pool
 		return
 	}
@@ -196,23 +197,23 @@ func (s *Mirror) complete(v *view, out *actors.Outbox) {
 func (s *Mirror) answer(v *view, out *actors.Outbox) {
 	seen, failed := s.look(v)
 	for _, id := range v.waiting {
-		out.Send(actors.User(id), seen)
+		out.Send(protocol.User(id), seen)
 	}
 	switch v.waiting = nil; {
 	case seen.Failure == "":
 		v.made = seen
 	case s.rules.Stored:
-		out.Call(actors.ListFailure{Cause: seen.Failure, Cell: failed})
+		out.Call(protocol.ListFailure{Cause: seen.Failure, Cell: failed})
 	}
 }
 
 // look lists the crowds within the radius, the nearest first. failed is a cell that lacks people.
-func (s *Mirror) look(v *view) (all *actors.Surroundings, failed geo.Cell) {
-	all = &actors.Surroundings{From: v.from, Pool: v.pool, Tick: s.tick}
+func (s *Mirror) look(v *view) (all *protocol.Surroundings, failed geo.Cell) {
+	all = &protocol.Surroundings{From: v.from, Pool: v.pool, Tick: s.tick}
 	for _, id := range v.around {
 		c := s.image(id, v.pool)
 		if !c.known { // its crowds are of an earlier tick
-			all.Failure, failed = actors.CauseTimeout, id
+			all.Failure, failed = protocol.CauseTimeout, id
 			continue
 		}
 		if c.failure != "" {
@@ -220,12 +221,12 @@ func (s *Mirror) look(v *view) (all *actors.Surroundings, failed geo.Cell) {
 		}
 		for at, crowd := range c.crowds {
 			if bucket, near := s.rules.Apart(v.from, at); near {
-				all.Crowds = append(all.Crowds, actors.Surrounding{Crowd: crowd, Bucket: bucket})
+				all.Crowds = append(all.Crowds, protocol.Surrounding{Crowd: crowd, Bucket: bucket})
 			}
 		}
 	}
-	slices.SortFunc(all.Crowds, func(a, b actors.Surrounding) int { return cmp.Compare(a.Bucket, b.Bucket) })
-	if own := slices.IndexFunc(all.Crowds, func(c actors.Surrounding) bool { return c.At == v.from }); own > 0 {
+	slices.SortFunc(all.Crowds, func(a, b protocol.Surrounding) int { return cmp.Compare(a.Bucket, b.Bucket) })
+	if own := slices.IndexFunc(all.Crowds, func(c protocol.Surrounding) bool { return c.At == v.from }); own > 0 {
 		all.Crowds[0], all.Crowds[own] = all.Crowds[own], all.Crowds[0]
 	}
 	return all, failed

@@ -11,11 +11,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/cell"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/testkit/scripttest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -29,7 +30,7 @@ func TestScripts(t *testing.T) {
 	require.NoError(t, err)
 	first := presence.AreaGrid.Snap(geo.Point{Lat: 375e6, Lng: 127e7})
 	squares := []geo.Point{first, presence.AreaGrid.Snap(geo.Offset(first, 1000, 0))}
-	actorstest.RunScripts(t, *rewrite, func(t *testing.T) func(string) string {
+	scripttest.Run(t, *rewrite, func(t *testing.T) func(string) string {
 		s := &script{t: t, squares: squares, id: rules.Cells.At(first), life: rules.TickTime(100)}
 		s.now = time.UnixMilli(int64(s.life))
 		s.core = cell.New(rules, s.id, s.now)
@@ -37,7 +38,7 @@ func TestScripts(t *testing.T) {
 			s.core = cell.NewMirror(rules)
 		}
 		return func(line string) string {
-			c := actorstest.ParseCommand(t, line)
+			c := scripttest.ParseCommand(t, line)
 			s.now = s.now.Add(c.After)
 			return s.step(s.message(c))
 		}
@@ -53,37 +54,37 @@ type script struct {
 	squares []geo.Point
 }
 
-func (s *script) message(c actorstest.Command) actors.Message {
+func (s *script) message(c scripttest.Command) actors.Message {
 	user, session := presence.UserID(c.Number("user")), model.Session(c.Number("session"))
 	node, square, tick := mesh.Node(c.Number("node")), s.squares[c.Number("square")], int64(c.Number("tick"))
 	switch c.Verb {
 	case "appear":
-		return &actors.Appear{User: user, Node: node, Session: session, At: square}
+		return &protocol.Appear{User: user, Node: node, Session: session, At: square}
 	case "disappear":
-		return &actors.Disappear{User: user, Session: session}
+		return &protocol.Disappear{User: user, Session: session}
 	case "broke":
-		m := &actors.LinksBroke{}
+		m := &protocol.LinksBroke{}
 		m.With.Add(node)
 		return m
 	case "show":
-		m := &actors.ShowCrowd{Node: node, Cell: s.id, Since: int64(c.Number("since")), Asked: tick, Side: model.FineSide, Pool: new("")}
+		m := &protocol.ShowCrowd{Node: node, Cell: s.id, Since: int64(c.Number("since")), Asked: tick, Side: model.FineSide, Pool: new("")}
 		if m.Since != 0 {
 			m.Life = s.life
 		}
 		return m
 	case "look":
-		return &actors.LookAround{User: user, From: square}
+		return &protocol.LookAround{User: user, From: square}
 	case "all", "changes":
-		crowd := &actors.Crowd{At: square}
+		crowd := &protocol.Crowd{At: square}
 		for _, id := range c.Numbers("users") {
-			crowd.People = append(crowd.People, actors.Passer{User: presence.UserID(id)})
+			crowd.People = append(crowd.People, protocol.Passer{User: presence.UserID(id)})
 		}
 		for _, id := range c.Numbers("gone") {
 			crowd.Gone = append(crowd.Gone, presence.UserID(id))
 		}
-		return &actors.CrowdShown{
+		return &protocol.CrowdShown{
 			Pool: new(""), Part: int(c.Number("part")), LastPart: int(c.Number("last")), Node: node, Cell: s.id, Life: s.life, Asked: tick, Tick: tick - int64(c.Number("behind")),
-			Full: c.Verb == "all", Crowds: []*actors.Crowd{crowd},
+			Full: c.Verb == "all", Crowds: []*protocol.Crowd{crowd},
 		}
 	case "tick":
 		return &actors.Tick{}
@@ -100,30 +101,30 @@ func (s *script) step(m actors.Message) string {
 	for i := range out.Effects {
 		e := &out.Effects[i]
 		switch m := e.Message.(type) {
-		case *actors.ShowCrowd:
+		case *protocol.ShowCrowd:
 			if m.Cell == s.id {
 				fmt.Fprintf(&text, "ask tick=%d full=%t\n", m.Asked, m.Life == 0)
 				continue
 			}
 			_, answer := m.Nobody()
 			text.WriteString(s.step(answer))
-		case *actors.CrowdShown:
-			fmt.Fprintf(&text, "send %v tick=%d full=%t %s\n", e.To, m.Tick, m.Full, s.people(m.Crowds))
-		case *actors.Surroundings:
-			var crowds []*actors.Crowd
+		case *protocol.CrowdShown:
+			fmt.Fprintf(&text, "send %v tick=%d full=%t %s\n", protocol.AddressText(e.To), m.Tick, m.Full, s.people(m.Crowds))
+		case *protocol.Surroundings:
+			var crowds []*protocol.Crowd
 			for _, c := range m.Crowds {
 				crowds = append(crowds, c.Crowd)
 			}
-			fmt.Fprintln(&text, strings.TrimSpace(fmt.Sprintf("send %v tick=%d %s %s", e.To, m.Tick, s.people(crowds), m.Failure)))
+			fmt.Fprintln(&text, strings.TrimSpace(fmt.Sprintf("send %v tick=%d %s %s", protocol.AddressText(e.To), m.Tick, s.people(crowds), m.Failure)))
 		default:
-			fmt.Fprintln(&text, e)
+			fmt.Fprintln(&text, protocol.EffectText(e))
 		}
 	}
 	return text.String()
 }
 
 // people lists the users of each square. Those who are gone are negative.
-func (s *script) people(crowds []*actors.Crowd) string {
+func (s *script) people(crowds []*protocol.Crowd) string {
 	bySquare := map[int][]int{}
 	for _, c := range crowds {
 		var users []int

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -20,9 +21,9 @@ type State struct {
 	tick  int64 // which is shown
 	wakes int64 // the tick for which the timer is set
 
-	people map[presence.UserID]occupant // who are online
-	online map[string][]actors.Attendee // people as they were at the tick, by pool
-	lists  map[string]*list             // of the pools that were asked for at this tick or the previous one
+	people map[presence.UserID]occupant   // who are online
+	online map[string][]protocol.Attendee // people as they were at the tick, by pool
+	lists  map[string]*list               // of the pools that were asked for at this tick or the previous one
 }
 
 // poolOf returns the pool that a question names.
@@ -35,14 +36,14 @@ func poolOf(pool *string) string {
 
 // list is what the cell shows of one pool.
 type list struct {
-	asked   int64           // the latest tick at which a mirror asked
-	tick    int64           // of crowds
-	crowds  []*actors.Crowd // in order of bySquare
-	follows bool            // the list was also made at the tick before…
-	changes []*actors.Crowd // …and has changed in this way
+	asked   int64             // the latest tick at which a mirror asked
+	tick    int64             // of crowds
+	crowds  []*protocol.Crowd // in order of bySquare
+	follows bool              // the list was also made at the tick before…
+	changes []*protocol.Crowd // …and has changed in this way
 
-	read    *actors.ReadListed  // the request to the store; nil = none is pending
-	waiting []*actors.ShowCrowd // for its result; the latest of each node
+	read    *protocol.ReadListed  // the request to the store; nil = none is pending
+	waiting []*protocol.ShowCrowd // for its result; the latest of each node
 }
 
 // square is a privacy cell within one pool.
@@ -53,7 +54,7 @@ type square struct {
 
 // occupant is an online user's latest announcement.
 type occupant struct {
-	actors.Attendee
+	protocol.Attendee
 	session model.Session
 	tick    int64 // of the announcement
 	node    mesh.Node
@@ -79,19 +80,19 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		s.turn(tick, out)
 	}
 	switch m := m.(type) {
-	case *actors.Appear:
+	case *protocol.Appear:
 		s.onAppear(m)
-	case *actors.Disappear:
+	case *protocol.Disappear:
 		s.onDisappear(m)
-	case *actors.ShowCrowd:
+	case *protocol.ShowCrowd:
 		s.onShowCrowd(at, m, out)
 	case *actors.Result:
 		s.onRead(m, out)
-	case *actors.LinksBroke:
+	case *protocol.LinksBroke:
 		s.onLinksBroke(m)
 	case *actors.Tick:
 	default:
-		out.Count(actors.Unhandled, 1)
+		protocol.Count(out, protocol.Unhandled, 1)
 	}
 	if len(s.people) == 0 && !s.watched() {
 		out.Stop()
@@ -113,7 +114,7 @@ func (s *State) watched() bool {
 	return false
 }
 
-func (s *State) onAppear(m *actors.Appear) {
+func (s *State) onAppear(m *protocol.Appear) {
 	who, side := m.Attendee()
 	was := s.people[who.User]
 	if was.session > m.Session || side != s.rules.Side() {
@@ -124,7 +125,7 @@ func (s *State) onAppear(m *actors.Appear) {
 
 // onDisappear keeps who has left until the tick, so that what they said before does not
 // bring them back.
-func (s *State) onDisappear(m *actors.Disappear) {
+func (s *State) onDisappear(m *protocol.Disappear) {
 	if p, known := s.people[m.User]; known && p.session <= m.Session {
 		p.gone = true
 		s.people[m.User] = p
@@ -133,7 +134,7 @@ func (s *State) onDisappear(m *actors.Disappear) {
 
 // onLinksBroke assumes that the users of some nodes have left, because their Disappear may
 // be lost. Those who are still there announce themselves again.
-func (s *State) onLinksBroke(m *actors.LinksBroke) {
+func (s *State) onLinksBroke(m *protocol.LinksBroke) {
 	for id, p := range s.people {
 		if m.With.Has(p.node) {
 			p.gone = true
@@ -144,7 +145,7 @@ func (s *State) onLinksBroke(m *actors.LinksBroke) {
 
 // turn begins a tick, which shows what has been announced until now.
 func (s *State) turn(tick int64, out *actors.Outbox) {
-	s.tick, s.online = tick, map[string][]actors.Attendee{}
+	s.tick, s.online = tick, map[string][]protocol.Attendee{}
 	for id, p := range s.people {
 		if p.gone || p.tick < tick-2 {
 			delete(s.people, id)
@@ -172,7 +173,7 @@ func (s *State) refresh(pool string, l *list, out *actors.Outbox) {
 		s.show(l, s.crowdsOf(pool, nil), out)
 		return
 	}
-	l.read = &actors.ReadListed{Cell: s.id, Tick: s.tick, Online: s.missedAnnouncements(), Pool: &pool}
+	l.read = &protocol.ReadListed{Cell: s.id, Tick: s.tick, Online: s.missedAnnouncements(), Pool: &pool}
 	out.Call(l.read)
 }
 
@@ -184,7 +185,7 @@ func (s *State) missedAnnouncements() bool {
 
 // onRead completes a list. After a failure, the next question reads again.
 func (s *State) onRead(m *actors.Result, out *actors.Outbox) {
-	read, ok := m.Request.(*actors.ReadListed)
+	read, ok := m.Request.(*protocol.ReadListed)
 	if !ok {
 		return
 	}
@@ -194,18 +195,18 @@ func (s *State) onRead(m *actors.Result, out *actors.Outbox) {
 		return
 	}
 	l.read = nil
-	switch stored, _ := m.Value.(*actors.Listed); {
+	switch stored, _ := m.Value.(*protocol.Listed); {
 	case m.Err != nil:
-		s.fail(l, actors.CauseDatabase, s.crowdsOf(pool, nil), out)
+		s.fail(l, protocol.CauseDatabase, s.crowdsOf(pool, nil), out)
 	case stored.Mixed:
-		s.fail(l, actors.CauseSettings, nil, out)
+		s.fail(l, protocol.CauseSettings, nil, out)
 	default:
 		s.show(l, s.crowdsOf(pool, stored.People), out)
 	}
 }
 
 // show takes the crowds of this tick, and answers the mirrors that wait for them.
-func (s *State) show(l *list, crowds []*actors.Crowd, out *actors.Outbox) {
+func (s *State) show(l *list, crowds []*protocol.Crowd, out *actors.Outbox) {
 	l.changes = difference(l.crowds, crowds)
 	l.follows, l.tick, l.crowds = l.tick == s.tick-1, s.tick, crowds
 	for _, m := range l.waiting {
@@ -215,19 +216,19 @@ func (s *State) show(l *list, crowds []*actors.Crowd, out *actors.Outbox) {
 }
 
 // fail answers the mirrors that wait with incomplete crowds.
-func (s *State) fail(l *list, cause string, crowds []*actors.Crowd, out *actors.Outbox) {
+func (s *State) fail(l *list, cause string, crowds []*protocol.Crowd, out *actors.Outbox) {
 	for _, m := range l.waiting {
-		s.send(m, actors.CrowdShown{Full: true, Failure: cause, Crowds: crowds}, out)
+		s.send(m, protocol.CrowdShown{Full: true, Failure: cause, Crowds: crowds}, out)
 	}
 	l.waiting = nil
 }
 
 // crowdsOf sorts the online people of a pool, and the stored ones who are not online, into crowds.
-func (s *State) crowdsOf(pool string, stored []actors.Attendee) (crowds []*actors.Crowd) {
-	squares := map[square][]actors.Passer{}
-	add := func(p *actors.Attendee) {
+func (s *State) crowdsOf(pool string, stored []protocol.Attendee) (crowds []*protocol.Crowd) {
+	squares := map[square][]protocol.Passer{}
+	add := func(p *protocol.Attendee) {
 		sq := square{p.At, p.Pool}
-		squares[sq] = append(squares[sq], actors.Passer{Place: s.rules.PoolPlace(p.User, p.Pool, s.tick), User: p.User, Name: p.Name, Card: p.Card, Seen: p.Seen})
+		squares[sq] = append(squares[sq], protocol.Passer{Place: s.rules.PoolPlace(p.User, p.Pool, s.tick), User: p.User, Name: p.Name, Card: p.Card, Seen: p.Seen})
 	}
 	online := s.online[pool]
 	for i := range online {
@@ -240,13 +241,13 @@ func (s *State) crowdsOf(pool string, stored []actors.Attendee) (crowds []*actor
 	}
 	for sq, people := range squares {
 		slices.SortFunc(people, byPlace)
-		crowds = append(crowds, &actors.Crowd{At: sq.at, Pool: sq.pool, People: people})
+		crowds = append(crowds, &protocol.Crowd{At: sq.at, Pool: sq.pool, People: people})
 	}
 	slices.SortFunc(crowds, bySquare)
 	return crowds
 }
 
-func (s *State) onShowCrowd(now presence.Millis, m *actors.ShowCrowd, out *actors.Outbox) {
+func (s *State) onShowCrowd(now presence.Millis, m *protocol.ShowCrowd, out *actors.Outbox) {
 	// A mirror keeps the answer for its whole tick. If its clock is slightly ahead, the
 	// tick begins now; otherwise it would go on showing people who have left.
 	if m.Asked > s.tick && m.Asked <= s.rules.TickAt(now+s.rules.Collecting()) {
@@ -262,7 +263,7 @@ func (s *State) onShowCrowd(now presence.Millis, m *actors.ShowCrowd, out *actor
 		s.answer(m, l, out)
 		return
 	}
-	l.waiting = append(slices.DeleteFunc(l.waiting, func(w *actors.ShowCrowd) bool { return w.Node == m.Node }), m)
+	l.waiting = append(slices.DeleteFunc(l.waiting, func(w *protocol.ShowCrowd) bool { return w.Node == m.Node }), m)
 	if l.read == nil {
 		s.refresh(pool, l, out)
 	}
@@ -270,19 +271,19 @@ func (s *State) onShowCrowd(now presence.Millis, m *actors.ShowCrowd, out *actor
 
 // answer sends a mirror the changes, or everybody if it knows neither this tick nor the previous
 // one from this life of the cell.
-func (s *State) answer(m *actors.ShowCrowd, l *list, out *actors.Outbox) {
+func (s *State) answer(m *protocol.ShowCrowd, l *list, out *actors.Outbox) {
 	switch known := m.Life == s.life; {
 	case known && m.Since == s.tick:
-		s.send(m, actors.CrowdShown{}, out)
+		s.send(m, protocol.CrowdShown{}, out)
 	case known && m.Since == s.tick-1 && l.follows:
-		s.send(m, actors.CrowdShown{Crowds: l.changes}, out)
+		s.send(m, protocol.CrowdShown{Crowds: l.changes}, out)
 	default:
-		s.send(m, actors.CrowdShown{Full: true, Crowds: l.crowds}, out)
+		s.send(m, protocol.CrowdShown{Full: true, Crowds: l.crowds}, out)
 	}
 }
 
 // send completes an answer, and sends it in parts. A mirror with other privacy cells gets nobody.
-func (s *State) send(m *actors.ShowCrowd, answer actors.CrowdShown, out *actors.Outbox) {
+func (s *State) send(m *protocol.ShowCrowd, answer protocol.CrowdShown, out *actors.Outbox) {
 	answer.Cell, answer.Life, answer.Tick, answer.Asked, answer.Side, answer.Pool = s.id, s.life, s.tick, m.Asked, s.rules.Side(), m.Pool
 	if m.Side != s.rules.Side() {
 		answer.Crowds = nil

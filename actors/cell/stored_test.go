@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/cell"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -40,12 +41,12 @@ func (c *storedCell) step(tick int64, m actors.Message) (users []presence.UserID
 	c.Step(now, m, &out)
 	for i := 0; i < len(out.Effects); i++ {
 		switch request := out.Effects[i].Value.(type) {
-		case *actors.ReadListed:
+		case *protocol.ReadListed:
 			c.Step(now, &actors.Result{Request: request, Value: c.read.Value, Err: c.read.Err}, &out)
 		case *model.FeedPosition:
 			c.feed++
 		}
-		if shown, ok := out.Effects[i].Message.(*actors.CrowdShown); ok {
+		if shown, ok := out.Effects[i].Message.(*protocol.CrowdShown); ok {
 			for _, crowd := range shown.Crowds {
 				for _, p := range crowd.People {
 					users = append(users, p.User)
@@ -57,18 +58,18 @@ func (c *storedCell) step(tick int64, m actors.Message) (users []presence.UserID
 }
 
 func (c *storedCell) show(tick int64, side int) []presence.UserID {
-	return c.step(tick, &actors.ShowCrowd{Asked: tick, Side: side})
+	return c.step(tick, &protocol.ShowCrowd{Asked: tick, Side: side})
 }
 
 func TestC9_StoredPeopleAreConfirmedAtEachTick(t *testing.T) {
 	c := newStoredCell(t)
-	c.read.Value = &actors.Listed{People: []actors.Attendee{{User: 1, At: c.at}, {User: 2, At: c.at}}}
-	c.step(100, actors.NewAppear(1, model.FineSide, actors.Attendee{User: 2, At: c.at}))
+	c.read.Value = &protocol.Listed{People: []protocol.Attendee{{User: 1, At: c.at}, {User: 2, At: c.at}}}
+	c.step(100, protocol.NewAppear(1, model.FineSide, protocol.Attendee{User: 2, At: c.at}))
 	require.ElementsMatch(t, []presence.UserID{1, 2}, c.show(101, model.FineSide))
 	c.read.Err = errors.New("the database is down")
 	require.Equal(t, []presence.UserID{2}, c.show(102, model.FineSide))
-	c.step(102, actors.NewAppear(1, model.FineSide, actors.Attendee{User: 2, At: c.at}))
-	c.read = actors.Result{Value: &actors.Listed{Mixed: true}}
+	c.step(102, protocol.NewAppear(1, model.FineSide, protocol.Attendee{User: 2, At: c.at}))
+	c.read = actors.Result{Value: &protocol.Listed{Mixed: true}}
 	require.Empty(t, c.show(103, model.FineSide))
 }
 
@@ -78,10 +79,10 @@ func TestC9_ACellThatBeginsAmongTheAnnouncementsReadsWhoWasOnline(t *testing.T) 
 		c, out := newStoredCell(t), new(actors.Outbox)
 		began := time.UnixMilli(int64(c.rules.TickTime(101) - before))
 		c.State = cell.New(c.rules, c.rules.Cells.At(c.at), began)
-		c.Step(began, actors.NewAppear(1, model.FineSide, actors.Attendee{User: 2, At: c.at}), out)
-		c.Step(time.UnixMilli(int64(c.rules.TickTime(tick))), &actors.ShowCrowd{Asked: tick, Side: model.FineSide}, out)
+		c.Step(began, protocol.NewAppear(1, model.FineSide, protocol.Attendee{User: 2, At: c.at}), out)
+		c.Step(time.UnixMilli(int64(c.rules.TickTime(tick))), &protocol.ShowCrowd{Asked: tick, Side: model.FineSide}, out)
 		for _, effect := range out.Effects {
-			if read, ok := effect.Value.(*actors.ReadListed); ok {
+			if read, ok := effect.Value.(*protocol.ReadListed); ok {
 				return read.Online
 			}
 		}
@@ -97,15 +98,15 @@ func TestC9_ACellThatBeginsAmongTheAnnouncementsReadsWhoWasOnline(t *testing.T) 
 
 func TestC10_PoolsReachNoOtherViewerAndNoFeed(t *testing.T) {
 	c := newStoredCell(t)
-	c.read.Value = &actors.Listed{}
-	member := actors.NewAppear(1, model.FineSide, actors.Attendee{User: 1, At: c.at, Name: "Kim", Pool: "fair"})
-	require.Equal(t, &actors.Appear{Session: 1, Guarded: member.Guarded, Side: model.FineSide}, member, "release 0.5 reads the other fields")
+	c.read.Value = &protocol.Listed{}
+	member := protocol.NewAppear(1, model.FineSide, protocol.Attendee{User: 1, At: c.at, Name: "Kim", Pool: "fair"})
+	require.Equal(t, &protocol.Appear{Session: 1, Guarded: member.Guarded, Side: model.FineSide}, member, "release 0.5 reads the other fields")
 	c.step(100, member)
-	c.step(100, actors.NewAppear(1, model.FineSide, actors.Attendee{User: 2, At: c.at}))
-	c.step(100, actors.NewAppear(1, model.WideSide, actors.Attendee{User: 3, At: c.at}))
+	c.step(100, protocol.NewAppear(1, model.FineSide, protocol.Attendee{User: 2, At: c.at}))
+	c.step(100, protocol.NewAppear(1, model.WideSide, protocol.Attendee{User: 3, At: c.at}))
 	require.Equal(t, []presence.UserID{2}, c.show(101, model.FineSide))
-	require.Equal(t, []presence.UserID{1}, c.step(101, &actors.ShowCrowd{Asked: 101, Side: model.FineSide, Pool: new("fair")}))
-	require.Equal(t, []presence.UserID{2}, c.step(101, &actors.ShowCrowd{Asked: 101, Side: model.FineSide, Pool: new("")}))
+	require.Equal(t, []presence.UserID{1}, c.step(101, &protocol.ShowCrowd{Asked: 101, Side: model.FineSide, Pool: new("fair")}))
+	require.Equal(t, []presence.UserID{2}, c.step(101, &protocol.ShowCrowd{Asked: 101, Side: model.FineSide, Pool: new("")}))
 	require.Empty(t, c.show(101, model.WideSide))
 	require.Equal(t, 1, c.feed)
 }
@@ -119,9 +120,9 @@ func TestCell_APersonWhoLingersTakesLessThanAKilobyte(t *testing.T) {
 		return int64(stats.HeapAlloc)
 	}
 	c, before := newStoredCell(t), heap()
-	listed := &actors.Listed{}
+	listed := &protocol.Listed{}
 	for i := range people {
-		listed.People = append(listed.People, actors.Attendee{User: presence.UserID(i + 1), At: c.at, Name: strings.Repeat("é", 64)})
+		listed.People = append(listed.People, protocol.Attendee{User: presence.UserID(i + 1), At: c.at, Name: strings.Repeat("é", 64)})
 	}
 	c.read.Value = listed
 	require.Len(t, c.show(100, model.FineSide), people)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/port"
 	"github.com/kith-nearby/kith/internal/mesh"
 )
 
@@ -31,7 +32,7 @@ var (
 // have put to its actors.
 type asks struct {
 	cfg     *Config
-	builtin *[256]bool
+	traits  *[256]port.Traits
 	respond func(*question, reply) // called without the lock
 	spare   sync.Pool              // questions whose reply was received
 
@@ -41,7 +42,8 @@ type asks struct {
 	last   actors.Ask // starts at random, so that the numbers of different nodes do not meet
 	open   map[actors.Ask]*question
 	at     map[actors.Address][]*question // those that their actor has in hand
-	counts [256]int                       // of open, by share
+	counts [256]int                       // of open, by kind
+	shared int                            // replaces counts for the kinds with the trait SharedAsks
 	// crowds counts the open questions to each actor of an application's kind, but only while the
 	// kind has so many that one actor could reach its bound. Otherwise it is nil, and costs nothing.
 	crowds [256]map[actors.Address]int
@@ -67,7 +69,7 @@ type reply struct {
 func newAsks(h *Host) *asks {
 	first := actors.Ask(rand.Uint64() >> 1)
 	return &asks{
-		cfg: &h.cfg, builtin: &h.builtin, respond: h.respond, first: first, last: first,
+		cfg: &h.cfg, traits: &h.traits, respond: h.respond, first: first, last: first,
 		open: map[actors.Ask]*question{}, at: map[actors.Address][]*question{},
 	}
 }
@@ -82,10 +84,10 @@ func (a *asks) newQuestion(to actors.Address) *question {
 }
 
 // share returns the count that questions to a kind add to, and the bound beyond which admitsMore
-// decides. The built-in kinds have one together.
+// decides.
 func (a *asks) share(kind actors.Kind) (count *int, limit int) {
-	if a.builtin[kind] {
-		return &a.counts[actors.UserKind], a.cfg.Asks
+	if a.traits[kind].SharedAsks {
+		return &a.shared, a.cfg.Asks
 	}
 	return &a.counts[kind], a.actorLimit()
 }
@@ -95,7 +97,7 @@ func (a *asks) actorLimit() int { return cmp.Or(a.cfg.AppAsks, a.cfg.Asks) }
 // admitsMore reports whether an actor may have another question although its kind has used its share.
 func (a *asks) admitsMore(actor actors.Address) bool {
 	kind := actor.Kind
-	if a.builtin[kind] || a.counts[kind] >= fullActors*a.actorLimit() {
+	if a.traits[kind].SharedAsks || a.counts[kind] >= fullActors*a.actorLimit() {
 		return false
 	}
 	if a.crowds[kind] == nil {
@@ -121,11 +123,10 @@ func (a *asks) leaveCrowd(actor actors.Address) {
 	}
 }
 
-func (a *asks) pending(kind actors.Kind) int {
+func (a *asks) pendingShared() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	count, _ := a.share(kind)
-	return *count
+	return a.shared
 }
 
 // add opens q, and numbers it unless another node has.

@@ -22,7 +22,7 @@ func TestH8_AskAnotherNode(t *testing.T) {
 				return effects(func(out *actors.Outbox) { f(ask, out) })
 			})
 			a.after(0)
-			require.Zero(t, a.asks.pending(toyKind)+b.asks.pending(toyKind))
+			require.Zero(t, a.openAsks()+b.openAsks())
 			return answer, err
 		}
 		a.Start(there, nothing())

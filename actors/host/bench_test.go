@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -32,12 +33,12 @@ type fanCore struct {
 
 func (c *fanCore) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
 	switch m := m.(type) {
-	case *actors.Told:
+	case *protocol.Told:
 		c.told += m.Version
-	case *actors.Report:
-		told := &actors.Told{Version: 1}
+	case *protocol.Report:
+		told := &protocol.Told{Version: 1}
 		for _, f := range c.friends {
-			out.Send(actors.User(presence.UserID(f)), told)
+			out.Send(protocol.User(presence.UserID(f)), told)
 		}
 	}
 }
@@ -62,13 +63,13 @@ func benchShards(b *testing.B) {
 	cfg := Default()
 	cfg.HighWater = 20_000
 	h := newHost(b, cfg, &fakePorts{}, map[actors.Kind]Factory{
-		actors.UserKind: func(uint64, time.Time) actors.Core { return &fanCore{friends: friendsOf(r)} },
+		protocol.UserKind: func(uint64, time.Time) actors.Core { return &fanCore{friends: friendsOf(r)} },
 	})
 	for id := range uint64(benchUsers) {
 		h.Start(user(id), resync)
 		require.NoError(b, h.Quiesce(context.Background())) // one at a time: r is not shared
 	}
-	report := &actors.Report{}
+	report := &protocol.Report{}
 	updates := 0
 	b.ResetTimer()
 	m := measure()
@@ -94,18 +95,18 @@ func benchActorPerUser(b *testing.B) {
 		var sum model.Version
 		pids[id] = system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
 			switch m := c.Message().(type) {
-			case *actors.Told:
+			case *protocol.Told:
 				sum += m.Version
 				delivered.Add(1)
-			case *actors.Report:
-				told := &actors.Told{Version: 1}
+			case *protocol.Report:
+				told := &protocol.Told{Version: 1}
 				for _, f := range friends {
 					c.Send(pids[f], told)
 				}
 			}
 		}))
 	}
-	report := &actors.Report{}
+	report := &protocol.Report{}
 	var sent int64
 	b.ResetTimer()
 	m := measure()

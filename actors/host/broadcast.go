@@ -2,7 +2,7 @@ package host
 
 import "github.com/kith-nearby/kith/actors"
 
-// SendAll sends m to all actors of a kind on this node. For users, Everyone spreads the work.
+// SendAll sends m to all actors of a kind on this node.
 func (h *Host) SendAll(kind actors.Kind, m actors.Message) {
 	for _, o := range h.kinds[kind].lones() {
 		_ = h.accept(o.Address, m, false)

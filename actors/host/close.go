@@ -9,8 +9,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 )
 
-// Close takes no more from outside, cancels what is asked of others (commands, the
-// Loader, the Locator), finishes the queued messages and an application's Calls, runs the stop
+// Close takes no more from outside, cancels the I/O of a node's own
+// actors, finishes the queued messages and an application's Calls, runs the stop
 // hooks and finishes their effects, and ends all actors, workers and timers. With ctx over it
 // stops waiting and drops the rest; the error then is that of ctx. A second Close waits for the first.
 func (h *Host) Close(ctx context.Context) error {
@@ -37,7 +37,7 @@ func (h *Host) shutDown(ctx context.Context) error {
 		h.Unsupervise(k.Kind)
 		h.retryDetours(k, true)
 	}
-	h.pool.stop(&h.pool.builtin)
+	h.pool.stop(&h.pool.server)
 	err := h.drain(ctx, func() {})
 	if err == nil && !h.hookless.Load() {
 		err = h.stopActors(ctx)
@@ -93,7 +93,7 @@ func (h *Host) stopActors(ctx context.Context) error {
 
 func (h *Host) askToStop() {
 	for _, k := range h.registered {
-		if h.builtin[k.Kind] {
+		if k.traits.Plain {
 			continue
 		}
 		for _, o := range k.lones() {
@@ -111,10 +111,11 @@ func (h *Host) mutes(sender actors.Kind, e *actors.Effect) bool {
 }
 
 func (h *Host) mute(sender actors.Kind, e *actors.Effect) bool {
-	if !h.builtin[sender] {
-		h.lose(e.To.Kind, e.Message, afterStop)
+	if h.traits[sender].EndsAtClose {
+		return false
 	}
-	return !h.builtin[sender]
+	h.lose(e.To.Kind, e.Message, afterStop)
+	return true
 }
 
 func first(err *error, next error) {
@@ -124,7 +125,7 @@ func first(err *error, next error) {
 }
 
 // Quiesce waits for a moment in which no message is queued or being handled and
-// no actor waits for the store or for a command. Timers that are not due do not count, nor does
+// no actor waits for I/O. Timers that are not due do not count, nor does
 // what has not yet been sent. With nothing sent from outside meanwhile, it is
 // exact.
 func (h *Host) Quiesce(ctx context.Context) error {

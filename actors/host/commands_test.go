@@ -12,10 +12,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
@@ -35,7 +36,7 @@ func commanded(t *testing.T, cfg Config, by commander, f func(t *testing.T, h *H
 			synctest.Test(t, func(t *testing.T) {
 				var l listeners
 				ports := &fakePorts{}
-				h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Commander: by}, l.factories(), nil, nil)
+				h, err := openKinds(cfg, serving(builtin.Ports{Clients: ports, Loader: ports, Commander: by}), l.factories(), nil, nil)
 				require.NoError(t, err)
 				defer closeHost(t, h)
 				f(t, h, to, func() []actors.Message { return l.heard(to.Kind) })
@@ -47,7 +48,7 @@ func commanded(t *testing.T, cfg Config, by commander, f func(t *testing.T, h *H
 func asksFor(names ...string) actors.Message {
 	return do(func(_ *toyCore, _ time.Time, out *actors.Outbox) {
 		for _, name := range names {
-			out.Do(registry.Register{Name: name})
+			protocol.Do(out, registry.Register{Name: name})
 		}
 	})
 }
@@ -72,21 +73,21 @@ func TestH17_CommandsAreAnswered(t *testing.T) {
 	})
 	commanded(t, testConfig(), replies, func(t *testing.T, h *Host, to actors.Address, heard func() []actors.Message) {
 		h.Start(to, asksFor("well"))
-		require.Equal(t, []actors.Message{&actors.Done{Command: registry.Register{Name: "well"}, Reply: registry.Done{Epoch: 5}}}, heard())
+		require.Equal(t, []actors.Message{&protocol.Done{Command: registry.Register{Name: "well"}, Reply: registry.Done{Epoch: 5}}}, heard())
 		for n, name := range []string{"fails", "panics", "nothing", "hangs"} {
 			h.Send(to, asksFor(name))
 			time.Sleep(11 * time.Second)
 			all := heard()
 			require.Len(t, all, n+2)
-			done := all[n+1].(*actors.Done)
+			done := all[n+1].(*protocol.Done)
 			require.Equal(t, registry.Register{Name: name}, done.Command)
 			require.Error(t, done.Err)
 			require.Nil(t, done.Reply, "nobody is to rely on it")
 		}
-		require.ErrorIs(t, heard()[1].(*actors.Done).Err, registry.ErrUnreachable)
-		require.ErrorIs(t, heard()[4].(*actors.Done).Err, context.DeadlineExceeded)
-		require.InDelta(t, 4, testutil.ToFloat64(h.metrics.commandFailures.WithLabelValues("register")), 0)
-		require.Equal(t, 1, testutil.CollectAndCount(h.metrics.commandSeconds))
+		require.ErrorIs(t, heard()[1].(*protocol.Done).Err, registry.ErrUnreachable)
+		require.ErrorIs(t, heard()[4].(*protocol.Done).Err, context.DeadlineExceeded)
+		require.Equal(t, 4, h.metric(t, "kith_command_failures_total"))
+		require.Len(t, h.series(t, "kith_command_seconds"), 1)
 	})
 }
 
@@ -94,7 +95,7 @@ func TestH17_WithoutACommander(t *testing.T) {
 	listening(t, testConfig(), nil, func(t *testing.T, h *Host, to actors.Address, heard func() []actors.Message) {
 		h.Start(to, asksFor("x"))
 		require.Len(t, heard(), 1)
-		require.Error(t, heard()[0].(*actors.Done).Err)
+		require.Error(t, heard()[0].(*protocol.Done).Err)
 		require.NoError(t, h.Quiesce(t.Context()))
 	})
 }
@@ -105,7 +106,7 @@ func TestH17_PanicIsReportedWithoutContents(t *testing.T) {
 		var log bytes.Buffer
 		ports := &fakePorts{}
 		broken := commander(func(context.Context, registry.Command) (registry.Reply, error) { panic("secret-52.5163") })
-		h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Commander: broken},
+		h, err := openKinds(testConfig(), serving(builtin.Ports{Clients: ports, Loader: ports, Commander: broken}),
 			map[actors.Kind]Factory{toyKind: scripted(nil)}, nil, slog.New(slog.NewTextHandler(&log, nil)))
 		require.NoError(t, err)
 		defer closeHost(t, h)
@@ -121,7 +122,7 @@ func TestH17_PanicIsReportedWithoutContents(t *testing.T) {
 // begin in order; one kind does not delay another.
 func TestH17_BoundedAndInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cfg := testConfig()
+		cfg := builtin.Default()
 		cfg.Commands, cfg.CommandQueue = 2, 3
 		var mu sync.Mutex
 		var began []string
@@ -134,19 +135,19 @@ func TestH17_BoundedAndInOrder(t *testing.T) {
 		})
 		var l listeners
 		ports := &fakePorts{}
-		h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Commander: slow}, l.factories(), nil, nil)
+		h, err := openKinds(testConfig(), servingWith(cfg, builtin.Ports{Clients: ports, Loader: ports, Commander: slow}), l.factories(), nil, nil)
 		require.NoError(t, err)
 		defer closeHost(t, h)
 
 		h.Start(toyAddress(1), asksFor("a", "b", "c", "d", "e", "f"))
 		synctest.Wait()
 		require.ElementsMatch(t, []string{"a", "b"}, began)
-		busy, waiting := h.pool.count(&h.commands)
+		busy, waiting := h.metric(t, "kith_commands_running"), h.metric(t, "kith_commands_waiting")
 		require.Equal(t, [2]int{2, 3}, [2]int{busy, waiting})
 		refused := l.heard(toyKind)
 		require.Len(t, refused, 1)
-		require.Equal(t, registry.Register{Name: "f"}, refused[0].(*actors.Done).Command)
-		require.ErrorIs(t, refused[0].(*actors.Done).Err, ErrBusy)
+		require.Equal(t, registry.Register{Name: "f"}, refused[0].(*protocol.Done).Command)
+		require.ErrorIs(t, refused[0].(*protocol.Done).Err, ErrBusy)
 
 		h.Start(user(1), asksFor("u"))
 		synctest.Wait()
@@ -157,7 +158,7 @@ func TestH17_BoundedAndInOrder(t *testing.T) {
 		require.ElementsMatch(t, []string{"c", "d"}, began[3:5])
 		require.Equal(t, "e", began[5])
 		require.Len(t, l.heard(toyKind), 6)
-		busy, waiting = h.pool.count(&h.commands)
+		busy, waiting = h.metric(t, "kith_commands_running"), h.metric(t, "kith_commands_waiting")
 		require.Zero(t, busy+waiting)
 	})
 }
@@ -182,7 +183,7 @@ func TestH9_DoneReachesOnlyTheLifeThatAsked(t *testing.T) {
 // that come are dropped, and no goroutine stays.
 func TestH13_CloseCancelsCommands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cfg := testConfig()
+		cfg := builtin.Default()
 		cfg.Commands, cfg.CommandTimeout = 2, time.Hour
 		var begun, ended atomic.Int64
 		hangs := commander(func(ctx context.Context, _ registry.Command) (registry.Reply, error) {
@@ -193,10 +194,10 @@ func TestH13_CloseCancelsCommands(t *testing.T) {
 			return nil, ctx.Err()
 		})
 		again := scripted(func(_ *toyCore, _ time.Time, m actors.Message, out *actors.Outbox) {
-			out.Do(m.(*actors.Done).Command) // stubborn
+			protocol.Do(out, m.(*protocol.Done).Command) // stubborn
 		})
 		ports := &fakePorts{}
-		h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Commander: hangs}, map[actors.Kind]Factory{toyKind: again}, nil, nil)
+		h, err := openKinds(testConfig(), servingWith(cfg, builtin.Ports{Clients: ports, Loader: ports, Commander: hangs}), map[actors.Kind]Factory{toyKind: again}, nil, nil)
 		require.NoError(t, err)
 		h.Start(toyAddress(1), asksFor("a", "b", "c", "d"))
 		synctest.Wait()
@@ -206,7 +207,7 @@ func TestH13_CloseCancelsCommands(t *testing.T) {
 		require.Equal(t, time.Second, time.Since(start))
 		require.EqualValues(t, 2, ended.Load())
 		require.Equal(t, 4, h.droppedFor(afterStop), "two that waited, two that came again")
-		busy, waiting := h.pool.count(&h.commands)
+		busy, waiting := h.metric(t, "kith_commands_running"), h.metric(t, "kith_commands_waiting")
 		require.Zero(t, busy+waiting)
 	})
 }
@@ -220,7 +221,7 @@ func TestH13_CloseDoesNotWaitForAStuckCommander(t *testing.T) {
 			return nil, errors.New("too late")
 		})
 		ports := &fakePorts{}
-		h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Commander: stuck}, map[actors.Kind]Factory{toyKind: scripted(nil)}, nil, nil)
+		h, err := openKinds(testConfig(), serving(builtin.Ports{Clients: ports, Loader: ports, Commander: stuck}), map[actors.Kind]Factory{toyKind: scripted(nil)}, nil, nil)
 		require.NoError(t, err)
 		h.Start(toyAddress(1), asksFor("a"))
 		synctest.Wait()
@@ -231,14 +232,6 @@ func TestH13_CloseDoesNotWaitForAStuckCommander(t *testing.T) {
 		synctest.Wait()
 		h.pool.workers.Wait()
 	})
-}
-
-func TestCommandNames(t *testing.T) {
-	for want, c := range map[string]registry.Command{
-		"beat": registry.Beat{}, "look_rooms": registry.LookRooms{}, "read_room": &registry.ReadRoom{}, "release": registry.Release{Room: "secret"},
-	} {
-		require.Equal(t, want, commandName(c))
-	}
 }
 
 // livePorts keeps what reaches the ports of liveness.
@@ -255,16 +248,16 @@ func (p *livePorts) Stand(s *registry.Standing) { p.add(fmt.Sprintf("stand %v", 
 
 func TestH2_EffectsOfLivenessInOrder(t *testing.T) {
 	all := do(func(_ *toyCore, _ time.Time, out *actors.Outbox) {
-		out.Cache(&model.Entry{User: "ann"})
-		out.Stand(&registry.Standing{Phase: registry.Paused})
-		out.Close(4, model.Moved)
-		out.Uncache(&model.Entry{User: "ann"})
+		protocol.Cache(out, &model.Entry{User: "ann"})
+		protocol.Stand(out, &registry.Standing{Phase: registry.Paused})
+		protocol.Close(out, 4, model.Moved)
+		protocol.Uncache(out, &model.Entry{User: "ann"})
 		out.Stop()
 	})
 	for _, to := range []actors.Address{user(7), toyAddress(7)} {
 		synctest.Test(t, func(t *testing.T) {
 			ports := &livePorts{}
-			h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Cacher: ports, Stander: ports},
+			h, err := openKinds(testConfig(), serving(builtin.Ports{Clients: ports, Loader: ports, Cacher: ports, Stander: ports}),
 				map[actors.Kind]Factory{to.Kind: scripted(nil)}, nil, nil)
 			require.NoError(t, err)
 			defer closeHost(t, h)

@@ -8,7 +8,7 @@ import (
 
 // Config sets the host's sizes. Every size is a bound.
 type Config struct {
-	// Shards is how many actors share the users among them. More shards than
+	// Shards is how many mailboxes the actors of a Sharded kind share. More shards than
 	// cores only make more messages. 0 = GOMAXPROCS.
 	Shards int
 	// HighWater is how many messages may wait at one shard before Admit makes the
@@ -16,31 +16,17 @@ type Config struct {
 	HighWater int
 	// AdmitWait is the longest that Admit waits.
 	AdmitWait time.Duration
-	// Mailbox is how many messages may wait at an actor that is not in a shard
-	// (a room, a cell). More are refused and counted. Admit makes the edges wait
-	// from half of it.
+	// Mailbox is how many messages may wait at a Dedicated actor. More are refused
+	// and counted. Admit makes the edges wait from half of it.
 	Mailbox int
-	// LoadWorkers is how many requests each service handles at a time: the store (Loader
-	// and Counsel), the Locator, and each handler of HandleCall.
+	// LoadWorkers is how many requests each handler of HandleCall handles at a time.
 	LoadWorkers int
-	// LoadQueue is how many requests may wait for each of those services. More are answered
+	// LoadQueue is how many requests may wait for each handler. More are answered
 	// at once with an error, which a Core tries again after a while.
 	LoadQueue int
-	// LoadTimeout ends one read.
+	// LoadTimeout ends one request.
 	LoadTimeout time.Duration
-	// LocateTimeout is the longest that the answer to Locate waits for the Locator,
-	// its turn included; then it says who is here, and the Core asks again. It is what
-	// friends on one node wait for each other when the Locator hangs.
-	LocateTimeout time.Duration
-	// Commands is how many commands of one kind of actor are carried out at a time.
-	Commands int
-	// CommandQueue is how many of one kind may wait for that. More are answered at
-	// once with an error.
-	CommandQueue int
-	// CommandTimeout ends one command. Whoever carries it out has shorter deadlines
-	// of its own; this is for one that hangs all the same.
-	CommandTimeout time.Duration
-	// Asks is how many questions to the built-in actors may wait for an answer.
+	// Asks is how many questions to the actors that are built into a node may wait for an answer.
 	Asks int
 	// AppAsks is the same for each of an application's actors. The actors of one kind may have
 	// 16 times as many together. 0 = Asks.
@@ -58,20 +44,16 @@ type Config struct {
 // Default returns what suits a node of a few cores.
 func Default() Config {
 	return Config{
-		HighWater:      50_000,
-		AdmitWait:      5 * time.Second,
-		Mailbox:        16_384,
-		LoadWorkers:    16,
-		LoadQueue:      16_384,
-		LoadTimeout:    10 * time.Second,
-		LocateTimeout:  time.Second,
-		Commands:       64,
-		CommandQueue:   4_096,
-		CommandTimeout: 10 * time.Second,
-		Asks:           4_096,
-		AppAsks:        16_384,
-		CloseWait:      2 * time.Second,
-		Tick:           10 * time.Millisecond,
+		HighWater:   50_000,
+		AdmitWait:   5 * time.Second,
+		Mailbox:     16_384,
+		LoadWorkers: 16,
+		LoadQueue:   16_384,
+		LoadTimeout: 10 * time.Second,
+		Asks:        4_096,
+		AppAsks:     16_384,
+		CloseWait:   2 * time.Second,
+		Tick:        10 * time.Millisecond,
 	}
 }
 
@@ -90,14 +72,10 @@ func (c *Config) Validate() error {
 	check(c.Mailbox > 0, "mailbox is at least 1, not %d", c.Mailbox)
 	check(c.LoadWorkers > 0, "load_workers is at least 1, not %d", c.LoadWorkers)
 	check(c.LoadQueue > 0, "load_queue is at least 1, not %d", c.LoadQueue)
-	check(c.Commands > 0, "commands is at least 1, not %d", c.Commands)
-	check(c.CommandQueue > 0, "command_queue is at least 1, not %d", c.CommandQueue)
 	check(c.Asks > 0, "asks is at least 1, not %d", c.Asks)
 	check(c.AppAsks >= 0, "app_asks is 0 or more, not %d", c.AppAsks)
 	check(c.AdmitWait > 0, "admit_wait is positive, not %v", c.AdmitWait)
 	check(c.LoadTimeout > 0, "load_timeout is positive, not %v", c.LoadTimeout)
-	check(c.LocateTimeout > 0, "locate_timeout is positive, not %v", c.LocateTimeout)
-	check(c.CommandTimeout > 0, "command_timeout is positive, not %v", c.CommandTimeout)
 	check(c.CloseWait >= 0, "close_wait is 0 or more, not %v", c.CloseWait)
 	check(c.Tick >= time.Millisecond, "tick is at least 1ms, not %v", c.Tick)
 	return errors.Join(faults...)

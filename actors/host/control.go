@@ -1,6 +1,9 @@
 package host
 
-import "github.com/kith-nearby/kith/actors"
+import (
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/transit"
+)
 
 // control is a delivery that needs more than handing its message to the Core.
 // It travels as a message, so that all others need no room for what is rare.
@@ -31,7 +34,7 @@ func (d delivery) message() actors.Message {
 
 // starting wraps m if it starts its actor, or is tracked.
 func starting(m actors.Message, start bool) actors.Message {
-	if _, tracked := m.(*actors.Tracked); !start && !tracked {
+	if _, tracked := m.(*transit.Tracked); !start && !tracked {
 		return m
 	}
 	if _, wrapped := m.(*control); wrapped {
@@ -40,13 +43,4 @@ func starting(m actors.Message, start bool) actors.Message {
 	return &control{Message: m, start: start}
 }
 
-// origin names one life of one actor.
-type origin struct {
-	actors.Address
-	incarnation uint32
-}
-
-var (
-	tick   actors.Message = &actors.Tick{}
-	resync actors.Message = &actors.Resync{}
-)
+var tick actors.Message = &actors.Tick{}

@@ -1,6 +1,10 @@
 package host
 
-import "github.com/kith-nearby/kith/actors"
+import (
+	"math/rand/v2"
+
+	"github.com/kith-nearby/kith/actors"
+)
 
 // record is what a shard knows of one actor beside its Core: 32 bytes. With its
 // place in the index and its timer that makes some 60 for each user online.
@@ -196,4 +200,26 @@ func (d *directory) unlink(t *table, i uint32) {
 		}
 	}
 	t.slots[hole] = 0
+}
+
+// sampleTries is how many records are looked at most for each that is wanted: of
+// a directory that was once fuller, many are free.
+const sampleTries = 4
+
+// sample returns about n of the ids, of which there are live: those of records
+// at even distances from a random one on, so that none comes twice.
+func (d *directory) sample(n, live int) []uint64 {
+	used := int(d.used)
+	if live == 0 || used == 0 {
+		return nil
+	}
+	looks := min(used, n*sampleTries, (n*used+live-1)/live)
+	ids := make([]uint64, 0, looks)
+	from := rand.IntN(used)
+	for i := range looks {
+		if r := d.at(uint32((from + i*used/looks) % used)); r.core != nil {
+			ids = append(ids, r.id)
+		}
+	}
+	return ids
 }

@@ -3,22 +3,24 @@
 //
 // Each kind of actor is registered with a Spec; docs/actors.md is the overview.
 //
-// Sharded kinds, such as users, run as processes do on the BEAM's schedulers: a shard is
+// Sharded kinds run as processes do on the BEAM's schedulers: a shard is
 // one protoactor actor that owns some of a kind's Cores for life. Its mailbox
-// carries (user, message) pairs in chunks; what its Cores send to each other goes
+// carries (id, message) pairs in chunks; what its Cores send to each other goes
 // through a queue of its own, and what they send to other shards leaves as chunks
-// at the end of a turn. Dedicated actors have a mailbox each (lone). A built-in one is a
-// protoactor actor; those of an application run from a queue of their kind (runQueue).
+// at the end of a turn. Dedicated actors have a mailbox each (lone). With the trait Registered, that is a
+// protoactor actor; the others run from a queue of their kind (runQueue).
 // All use the same mailbox, because protoactor's own can be reached before they can
 // run and never shrink, and one of them spins.
 //
 //	Send, Start, Ask ──► mailbox ──► shard.turn ──► Core.Step ──► effects
 //	   (any goroutine)      ▲             │ ▲                      │
-//	                        │             └─┘ local backlog        ├─► Clients
+//	                        │             └─┘ local backlog        ├─► a port.Server
 //	   pulse (timers) ──────┤                                      │
 //	   pool ────────────────┘◄──────────────── (answers) ──────────┴─► pool ──► services
 //
-// Only the files ports*.go know of users: they register the Ports as services.
+// The host knows nothing of locations. A node builds its own actors in through a port.Server, which
+// gives their kinds port.Traits and carries out their effects. Invariants that name users, connections,
+// Locate or Do hold with the location server's, package builtin.
 //
 // Timers stand in hierarchical timing wheels: each shard has one of its own,
 // since a timer is set with nearly every message and this way needs no lock; the
@@ -29,8 +31,8 @@
 //
 //	H1  Only a starting message or its supervisor starts an actor. What reaches no actor is
 //	    dropped and counted. Messages between actors of a node are dropped for
-//	    no other reason, except at a full mailbox, counted too; the users' shards
-//	    have no bound. A loss is logged with the message's type and the reason, at most
+//	    no other reason, except at a full mailbox, counted too; shards with
+//	    Backpressure have no bound. A loss is logged with the message's type and the reason, at most
 //	    once a second.
 //	H2  The effects of a Step are applied in order; those of a Step that
 //	    panicked are discarded.
@@ -53,7 +55,7 @@
 //	H10 Locate finds who had an actor when it was asked. Of two users who ask for
 //	    each other as soon as they start, at least one finds the other. The Locator
 //	    is asked for those who have none. If it fails, or has not answered within
-//	    Config.LocateTimeout of the question, the answer is partial: who is here.
+//	    LocateTimeout of the question, the answer is partial: who is here.
 //	H11 An idle mailbox, backlog and actor hold no queue memory. The host costs
 //	    at most 80 bytes for each user, beside the Core.
 //	H12 Over the high-water mark Admit waits, until low water, AdmitWait, its
@@ -61,13 +63,13 @@
 //	H13 Close finishes what is queued and an application's Calls, asks nobody else outside
 //	    meanwhile, ends every goroutine, and may be called again. Send, Start, Ask and
 //	    Admit after it do no harm.
-//	H14 Every actors.Counter is a metric.
+//	H14 Every protocol.Counter is a metric.
 //	H15 Everyone reaches every user who was there when it was called, spread over
 //	    its pace, and nobody who came later.
 //	H16 Quiesce returns at a moment without work.
 //	H17 Every Do is answered once, unless the host closes: by the Commander, or with
 //	    an error if it fails, panics, is not there, or too many wait. Of each kind
-//	    of actor at most Config.Commands are under way, and they begin in order.
+//	    of actor at most builtin.Config.Commands are under way, and they begin in order.
 //	H18 What Cores send to actors at other nodes leaves in order, starting
 //	    messages included: once a turn from a shard, once a Step from a lone actor.
 //	H19 What is sent to a kind with a Placer goes to the node that it names, except as

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 // loss is the subject of a log line. The program's types and kinds bound their number.
@@ -22,10 +23,10 @@ func (h *Host) drop(why dropReason, n int) {
 }
 
 // lose counts a message for an actor of that kind, or a request from one, and logs its type.
-// The built-in kinds routinely write to actors that have ended, so that is only counted.
 func (h *Host) lose(kind actors.Kind, what any, why dropReason) {
 	h.drop(why, 1)
-	if why == staleFor || (why == noActor || why == afterStop) && h.builtin[kind] {
+	hasEnded := why == noActor || why == afterStop
+	if why == staleFor || hasEnded && h.traits[kind].Fleeting {
 		return
 	}
 	skipped, ok := h.losses.Allow(loss{reflect.TypeOf(what), kind, why}, h.clock.now())
@@ -68,7 +69,7 @@ func (k *kind) missedMoving(id uint64, c *control, why dropReason) bool {
 }
 
 // missed handles a signal that found no actor, and returns the answer to it, if it has one.
-func (h *Host) missed(m actors.Message) (_ actors.Delivery, ok bool) {
+func (h *Host) missed(m actors.Message) (_ transit.Delivery, ok bool) {
 	switch m := m.(type) {
 	case *life.Birth:
 		return signal(m.Parent, m.Failed(actors.NoActor)), true
@@ -77,7 +78,7 @@ func (h *Host) missed(m actors.Message) (_ actors.Delivery, ok bool) {
 			return down(m.Watcher, m.target, m.Ref, actors.NoActor), true
 		}
 	}
-	return actors.Delivery{}, false
+	return transit.Delivery{}, false
 }
 
 // fail counts an undelivered message, and tells its asker or its tracking sender why.

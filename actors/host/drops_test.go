@@ -12,6 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 )
 
 func openWithLog(t *testing.T, ports Ports, specs ...Spec) (*Host, *bytes.Buffer) {
@@ -24,7 +26,7 @@ func openWithLog(t *testing.T, ports Ports, specs ...Spec) (*Host, *bytes.Buffer
 // openLogged returns a host and a function that takes its new log lines.
 func openLogged(t *testing.T, specs ...Spec) (*Host, func() []string) {
 	ports := &fakePorts{}
-	h, text := openWithLog(t, Ports{Clients: ports, Loader: ports}, specs...)
+	h, text := openWithLog(t, serving(builtin.Ports{Clients: ports, Loader: ports}), specs...)
 	t.Cleanup(func() { closeHost(t, h) })
 	return h, func() (lines []string) {
 		synctest.Wait()
@@ -40,7 +42,7 @@ func openLogged(t *testing.T, specs ...Spec) (*Host, func() []string) {
 func TestH1_LossesAreLogged(t *testing.T) {
 	inBothPlacements(t, func(t *testing.T, spec Spec) {
 		spec.New = scripted(nil)
-		h, logged := openLogged(t, spec, Spec{Kind: actors.UserKind, Placement: Sharded, New: spec.New})
+		h, logged := openLogged(t, spec, Spec{Kind: protocol.UserKind, Placement: Sharded, New: spec.New})
 		secret := &actors.Result{Value: "secret"}
 		for range 3 {
 			h.Send(toyAddress(1), secret)
@@ -69,7 +71,7 @@ func TestH1_FullMailboxIsLogged(t *testing.T) {
 		h, logged := openLogged(t, Spec{Kind: toyKind, Name: "toy", Mailbox: 1, New: scripted(nil)})
 		h.Start(toyAddress(1), block(t))
 		h.Send(toyAddress(1), resync)
-		require.Equal(t, []string{"type=*actors.Resync kind=toy reason=mailbox_full more=0"}, logged())
+		require.Equal(t, []string{"type=*protocol.Resync kind=toy reason=mailbox_full more=0"}, logged())
 	})
 }
 
@@ -84,6 +86,6 @@ func TestH13_CloseEndsASelfSendingActor(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		require.NoError(t, h.Close(ctx))
-		require.Equal(t, []string{"type=*actors.Resync kind=toy reason=closed more=0"}, logged())
+		require.Equal(t, []string{"type=*protocol.Resync kind=toy reason=closed more=0"}, logged())
 	})
 }

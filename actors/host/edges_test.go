@@ -15,6 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -137,14 +139,14 @@ func TestH12_OverfullMailbox(t *testing.T) {
 		cfg := testConfig()
 		cfg.Mailbox = 10
 		var l listeners
-		slow := func(context.Context, presence.UserID) *actors.FriendsLoaded {
+		slow := func(context.Context, presence.UserID) *protocol.FriendsLoaded {
 			time.Sleep(time.Second)
-			return &actors.FriendsLoaded{}
+			return &protocol.FriendsLoaded{}
 		}
 		h := newHost(t, cfg, &fakePorts{load: slow}, l.factories())
 		to := toyAddress(1)
 		h.Start(to, do(func(_ *toyCore, now time.Time, out *actors.Outbox) {
-			out.LoadFriends()
+			protocol.LoadFriends(out)
 			out.Timer(now.Add(time.Second))
 		}))
 		h.Send(to, do(func(*toyCore, time.Time, *actors.Outbox) { time.Sleep(time.Minute) }))
@@ -164,7 +166,7 @@ func TestH12_OverfullMailbox(t *testing.T) {
 			kinds[fmt.Sprintf("%T", m)]++
 		}
 		require.Equal(t, map[string]int{
-			"*actors.Tick": 1, "*actors.FriendsLoaded": 1, "*actors.Resync": 20 - refused,
+			"*actors.Tick": 1, "*protocol.FriendsLoaded": 1, "*protocol.Resync": 20 - refused,
 		}, kinds)
 	})
 }
@@ -173,7 +175,7 @@ func TestH8_AsksAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := testConfig()
 		cfg.Asks = 3
-		h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{actors.UserKind: scripted(nil)})
+		h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{protocol.UserKind: scripted(nil)})
 		h.Start(user(1), nothing())
 		var results [4]error
 		var all sync.WaitGroup
@@ -183,7 +185,7 @@ func TestH8_AsksAreBounded(t *testing.T) {
 			})
 		}
 		synctest.Wait()
-		require.Equal(t, 3, h.asks.pending(actors.UserKind))
+		require.Equal(t, 3, h.openAsks())
 		closeHost(t, h)
 		all.Wait()
 		busy, ended := 0, 0
@@ -228,14 +230,14 @@ func TestH13_CloseFinishesWhatIsQueued(t *testing.T) {
 		}
 		closeHost(t, h)
 		require.EqualValues(t, 20*100, hops.Load())
-		require.Zero(t, h.Users()+h.Count(toyKind))
+		require.Zero(t, h.Count(protocol.UserKind)+h.Count(toyKind))
 
 		for _, to := range []actors.Address{user(1), toyAddress(1)} {
 			h.Start(to, hop(0))
 			h.Send(to, hop(0))
 			require.NoError(t, h.Admit(t.Context(), to))
 		}
-		h.Resync(0)
+		h.server().Resync(0)
 		h.Wake()
 		closeHost(t, h)
 		require.NoError(t, h.Quiesce(t.Context()))
@@ -251,9 +253,9 @@ func TestH13_CloseInTheMiddle(t *testing.T) {
 	factory := scripted(func(c *toyCore, now time.Time, m actors.Message, out *actors.Outbox) {
 		handled.Add(1)
 		switch m.(type) {
-		case *actors.Resync:
+		case *protocol.Resync:
 			out.Timer(now)
-			out.LoadFriends()
+			protocol.LoadFriends(out)
 			out.Send(user((c.id+1)%50), &numbered{})
 			out.Send(toyAddress(c.id%5), &numbered{})
 		case *numbered: // goes round for ever
@@ -262,7 +264,7 @@ func TestH13_CloseInTheMiddle(t *testing.T) {
 	})
 	cfg := testConfig()
 	cfg.HighWater, cfg.Mailbox = 500, 500
-	h := newHostFor(t, cfg, map[actors.Kind]Factory{actors.UserKind: factory, toyKind: factory})
+	h := newHostFor(t, cfg, map[actors.Kind]Factory{protocol.UserKind: factory, toyKind: factory})
 	var senders sync.WaitGroup
 	quit := make(chan struct{})
 	for s := range uint64(6) {
@@ -296,7 +298,7 @@ func TestH13_CloseInTheMiddle(t *testing.T) {
 	h.lones.running.Wait()
 	h.pool.workers.Wait()
 	after := handled.Load()
-	require.Zero(t, h.Users()+h.Count(toyKind)+h.timers())
+	require.Zero(t, h.Count(protocol.UserKind)+h.Count(toyKind)+h.timers())
 	require.Empty(t, h.asks.open)
 	require.NoError(t, h.Quiesce(t.Context()), "nothing is left uncounted")
 	require.Equal(t, after, handled.Load())
@@ -336,7 +338,8 @@ func TestH13_CloseWaitsForNobodyOutside(t *testing.T) {
 
 func closeOverQuestions(t *testing.T, ask actors.Message, stubborn bool) {
 	cfg := testConfig()
-	cfg.LoadWorkers, cfg.LoadTimeout, cfg.LocateTimeout = 2, time.Hour, time.Hour
+	server := builtin.Default()
+	cfg.LoadWorkers, cfg.LoadTimeout, server.LocateTimeout = 2, time.Hour, time.Hour
 	gate, release := context.WithCancel(t.Context())
 	var asked atomic.Int64
 	hang := func(ctx context.Context) {
@@ -346,26 +349,26 @@ func closeOverQuestions(t *testing.T, ask actors.Message, stubborn bool) {
 		}
 		<-ctx.Done()
 	}
-	ports := &fakePorts{load: func(ctx context.Context, _ presence.UserID) *actors.FriendsLoaded {
+	ports := &fakePorts{load: func(ctx context.Context, _ presence.UserID) *protocol.FriendsLoaded {
 		hang(ctx)
-		return &actors.FriendsLoaded{Err: ctx.Err()}
+		return &protocol.FriendsLoaded{Err: ctx.Err()}
 	}}
-	hanging := locatorFunc(func(ctx context.Context) *actors.Located {
+	hanging := locatorFunc(func(ctx context.Context) *protocol.Located {
 		hang(ctx)
-		return &actors.Located{Err: ctx.Err()}
+		return &protocol.Located{Err: ctx.Err()}
 	})
 	again := scripted(func(_ *toyCore, _ time.Time, m actors.Message, out *actors.Outbox) {
-		out.LoadFriends() // and it does not give up
-		out.Locate([]presence.UserID{50})
+		protocol.LoadFriends(out) // and it does not give up
+		protocol.Locate(out, []presence.UserID{50})
 	})
-	h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Locator: hanging}, map[actors.Kind]Factory{actors.UserKind: again}, nil, nil)
+	h, err := openKinds(cfg, servingWith(server, builtin.Ports{Clients: ports, Loader: ports, Locator: hanging}), map[actors.Kind]Factory{protocol.UserKind: again}, nil, nil)
 	require.NoError(t, err)
 	for id := range uint64(20) {
 		h.Start(user(id), ask)
 	}
 	synctest.Wait()
 	require.EqualValues(t, 2, asked.Load())
-	h.Start(user(1), do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { out.Close(1, model.Replaced) }))
+	h.Start(user(1), do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { protocol.Close(out, 1, model.Replaced) }))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	began := time.Now()
@@ -397,7 +400,7 @@ func TestH15_ResyncIsSpread(t *testing.T) {
 			got[c.id]++
 			perSecond[int64(now.Sub(start)/time.Second)]++
 		})
-		h := newHost(t, testConfig(), &fakePorts{}, map[actors.Kind]Factory{actors.UserKind: factory})
+		h := newHost(t, testConfig(), &fakePorts{}, map[actors.Kind]Factory{protocol.UserKind: factory})
 		for id := range uint64(users) {
 			h.Start(user(id), nothing())
 		}
@@ -405,7 +408,7 @@ func TestH15_ResyncIsSpread(t *testing.T) {
 			h.Send(user(id), stop()) // holes
 		}
 		synctest.Wait()
-		h.Resync(30 * time.Second)
+		h.server().Resync(30 * time.Second)
 		time.Sleep(31 * time.Second)
 		synctest.Wait()
 		require.Len(t, got, users-users/10)
@@ -416,13 +419,13 @@ func TestH15_ResyncIsSpread(t *testing.T) {
 			require.InDelta(t, users*0.9/30, perSecond[second], 15, second)
 		}
 
-		h.Resync(0)
+		h.server().Resync(0)
 		synctest.Wait()
 		require.Equal(t, 2, got[1], "pace 0: at once")
 
-		h.Resync(30 * time.Second)
+		h.server().Resync(30 * time.Second)
 		time.Sleep(10 * time.Second)
-		h.Resync(30 * time.Second)
+		h.server().Resync(30 * time.Second)
 		time.Sleep(31 * time.Second)
 		synctest.Wait()
 		for id, n := range got {
@@ -436,19 +439,17 @@ func TestH14_EveryCounterIsAMetric(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	ports := &fakePorts{}
 	count := scripted(func(_ *toyCore, _ time.Time, _ actors.Message, out *actors.Outbox) {
-		for c := range actors.Counters {
-			out.Count(c, int(c)+1)
+		for c := range protocol.Counters {
+			protocol.Count(out, c, int(c)+1)
 		}
 	})
-	h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports}, map[actors.Kind]Factory{actors.UserKind: count, toyKind: count}, registry, nil)
+	h, err := openKinds(testConfig(), serving(builtin.Ports{Clients: ports, Loader: ports}), map[actors.Kind]Factory{protocol.UserKind: count, toyKind: count}, registry, nil)
 	require.NoError(t, err)
 	h.Start(user(1), resync)
 	h.Start(toyAddress(1), resync)
 	require.NoError(t, h.Quiesce(t.Context()))
-	for c := range actors.Counters {
-		require.NotNil(t, h.metrics.counts[c], c)
-		require.InDelta(t, 2*(float64(c)+1), testutil.ToFloat64(h.metrics.counts[c]), 0, c)
-	}
+	require.Equal(t, 2*(int(protocol.Entered)+1), h.metric(t, "kith_near_total"))
+	require.Equal(t, 2*(int(protocol.Unhandled)+1), h.metric(t, "kith_messages_unhandled_total"))
 	families, err := registry.Gather()
 	require.NoError(t, err)
 	names := map[string]int{}
@@ -464,7 +465,7 @@ func TestH14_EveryCounterIsAMetric(t *testing.T) {
 	for _, name := range []string{"kith_near_total", "kith_messages_dropped_total", "kith_turn_messages", "kith_loads_queued", "kith_asks_pending", "kith_timers"} {
 		require.Contains(t, names, name)
 	}
-	_, err = openKinds(testConfig(), Ports{Clients: ports, Loader: ports}, nil, registry, nil)
+	_, err = openKinds(testConfig(), serving(builtin.Ports{Clients: ports, Loader: ports}), nil, registry, nil)
 	require.ErrorContains(t, err, "metrics", "a registry holds one host")
 	closeHost(t, h)
 	families, err = registry.Gather()

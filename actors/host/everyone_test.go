@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 )
 
 // crowd is users that note what they got.
@@ -24,7 +25,7 @@ func (c *crowd) factory() Factory {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.got[core.id] = append(c.got[core.id], m)
-		if _, ok := m.(*actors.Fenced); ok {
+		if _, ok := m.(*protocol.Fenced); ok {
 			out.Stop()
 		}
 	})
@@ -52,13 +53,13 @@ func started(h *Host, from, to uint64) {
 func TestH15_EveryoneAndNobodyLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c crowd
-		h := newHost(t, testConfig(), &fakePorts{}, map[actors.Kind]Factory{actors.UserKind: c.factory()})
+		h := newHost(t, testConfig(), &fakePorts{}, map[actors.Kind]Factory{protocol.UserKind: c.factory()})
 		started(h, 0, 300)
 		for id := uint64(0); id < 300; id += 3 {
 			h.Send(user(id), stop())
 		}
 		synctest.Wait()
-		h.Everyone(10*time.Second, &actors.Fenced{})
+		h.server().Everyone(10*time.Second, &protocol.Fenced{})
 		synctest.Wait()
 		started(h, 1000, 1200) // in free places, and in new ones
 		time.Sleep(11 * time.Second)
@@ -66,9 +67,9 @@ func TestH15_EveryoneAndNobodyLater(t *testing.T) {
 		require.Len(t, got, 200)
 		for id, all := range got {
 			require.Less(t, id, uint64(300))
-			require.Equal(t, []actors.Message{&actors.Fenced{}}, all)
+			require.Equal(t, []actors.Message{&protocol.Fenced{}}, all)
 		}
-		require.Equal(t, 200, h.Users())
+		require.Equal(t, 200, h.Count(protocol.UserKind))
 		for _, s := range h.shards {
 			require.Empty(t, s.rounds)
 		}
@@ -80,22 +81,22 @@ func TestH15_EveryoneAndNobodyLater(t *testing.T) {
 func TestH15_OneDoesNotEndAnother(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c crowd
-		h := newHost(t, testConfig(), &fakePorts{}, map[actors.Kind]Factory{actors.UserKind: c.factory()})
+		h := newHost(t, testConfig(), &fakePorts{}, map[actors.Kind]Factory{protocol.UserKind: c.factory()})
 		started(h, 0, 300)
-		h.Resync(20 * time.Second)
+		h.server().Resync(20 * time.Second)
 		time.Sleep(5 * time.Second)
-		h.Everyone(10*time.Second, &actors.Nudged{})
+		h.server().Everyone(10*time.Second, &protocol.Nudged{})
 		time.Sleep(5 * time.Second)
-		h.Resync(20 * time.Second)
+		h.server().Resync(20 * time.Second)
 		time.Sleep(21 * time.Second)
 		resyncs := 0
 		for id, all := range c.heard() {
 			nudges := 0
 			for _, m := range all {
 				switch m.(type) {
-				case *actors.Nudged:
+				case *protocol.Nudged:
 					nudges++
-				case *actors.Resync:
+				case *protocol.Resync:
 					resyncs++
 				}
 			}

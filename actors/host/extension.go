@@ -36,7 +36,7 @@ type sender interface {
 
 // extends reports whether the request of a Call is for the actor's extension.
 func (h *Host) extends(from actors.Kind, request any) bool {
-	if h.builtin[from] {
+	if h.traits[from].Plain {
 		return false
 	}
 	if life.Handles(request) {
@@ -108,7 +108,7 @@ func (x *extension) Alarm(at time.Time) {
 // ChildKind implements life.Supervision.
 func (x *extension) ChildKind(number actors.Kind) (string, *life.Policy, error) {
 	switch k := x.h.kinds[number]; {
-	case k == nil || x.h.builtin[number]:
+	case k == nil || k.traits.Private:
 		return "", nil, fmt.Errorf("SpawnChild: kind %d is not one of the program's kinds; register it", number)
 	case k.Placer != nil:
 		return "", nil, fmt.Errorf("SpawnChild: a child runs on its parent's node, so kind %s must be local", k.Name)
@@ -184,7 +184,7 @@ func (s standIn) Step(_ time.Time, m actors.Message, _ *actors.Outbox) {
 	s.x.hold(delivery{s.x.address.ID, m})
 }
 
-// Release implements actors.Releaser.
+// Release implements scratch.Releaser.
 func (s standIn) Release() { release(s.x.retired) }
 
 // stopHook runs a Core's Stopping as a Step.

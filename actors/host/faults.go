@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"path"
@@ -33,15 +34,11 @@ func (f *faults) report(value any, during string, who actors.Address) {
 		"stack", stack.OfPanic(), "more", skipped)
 }
 
-// panicked is what becomes of a Core that panicked: counted, reported, and its
-// clients told to come back. The actor itself is taken away by its owner.
+// panicked counts and reports the panic of a Core. Its owner removes the actor.
 func (h *Host) panicked(value any, core actors.Core, who actors.Address, m actors.Message) {
 	h.metrics.crashed(h.kinds[who.Kind].Name, panicSite, h.clock.now())
 	h.faults.report(value, "step", who)
-	h.refuseAttach(who, m)
-	if c, ok := core.(Connected); ok {
-		h.closeConnections(who, c.Connections)
-	}
+	h.abandon(who, core, m)
 }
 
 // panicSite returns the function and line of the panic that is being recovered.
@@ -67,5 +64,5 @@ func (h *Host) kindName(kind actors.Kind) string {
 	if k := h.kinds[kind]; k != nil && k.Name != "" {
 		return k.Name
 	}
-	return kind.String()
+	return cmp.Or(h.traits[kind].Name, kind.String())
 }

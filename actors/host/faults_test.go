@@ -14,6 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/port"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 )
 
@@ -25,7 +28,7 @@ type connectedCore struct {
 func (c *connectedCore) Connections() []model.ConnID { return c.connections() }
 
 func (c *connectedCore) Step(_ time.Time, m actors.Message, _ *actors.Outbox) {
-	if _, ok := m.(*actors.Resync); !ok {
+	if _, ok := m.(*protocol.Resync); !ok {
 		panic("secret-52.5163")
 	}
 }
@@ -35,8 +38,8 @@ func noisy(t *testing.T, factory Factory, f func(h *Host, ports *fakePorts, text
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		ports := &fakePorts{}
-		h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports},
-			map[actors.Kind]Factory{actors.UserKind: factory, toyKind: factory}, nil,
+		h, err := openKinds(testConfig(), serving(builtin.Ports{Clients: ports, Loader: ports}),
+			map[actors.Kind]Factory{protocol.UserKind: factory, toyKind: factory}, nil,
 			slog.New(slog.NewTextHandler(&log, nil)))
 		require.NoError(t, err)
 		defer closeHost(t, h)
@@ -76,11 +79,11 @@ func TestH7_AttachThatBreaks(t *testing.T) {
 	for name, factory := range broken {
 		t.Run(name, func(t *testing.T) {
 			noisy(t, factory, func(h *Host, ports *fakePorts, text func() string) {
-				h.Start(user(1), &actors.Attach{Conn: 77})
-				h.Start(toyAddress(1), &actors.Attach{Conn: 78})
+				h.Start(user(1), &protocol.Attach{Conn: 77})
+				h.Start(toyAddress(1), &protocol.Attach{Conn: 78})
 				require.NotContains(t, text(), "secret")
 				require.ElementsMatch(t, []any{ended{77, model.Internal}, ended{78, model.Internal}}, ports.seen())
-				require.Zero(t, h.Users()+h.Count(toyKind))
+				require.Zero(t, h.Count(protocol.UserKind)+h.Count(toyKind))
 			})
 		})
 	}
@@ -107,21 +110,20 @@ func TestH7_PortThatBreaks(t *testing.T) {
 	noisy(t, scripted(nil), func(h *Host, ports *fakePorts, text func() string) {
 		h.Start(user(1), do(func(_ *toyCore, _ time.Time, out *actors.Outbox) {
 			out.Effects = append(out.Effects, actors.Effect{Kind: actors.Reply, Ask: 0})
-			out.Welcome(1, nil)
+			protocol.Welcome(out, 1, nil)
 		}))
 		h.Start(user(2), nothing())
-		synctest.Wait() // the shards read the ports
-		h.ports.Clients = breaking{ports}
-		h.Send(user(1), do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { out.Push(1, nil) }))
+		synctest.Wait() // the shards read the handlers
+		h.effects[protocol.PushEffect] = breaking{}.Push
+		h.Send(user(1), do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { protocol.Push(out, 1, nil) }))
 		require.Contains(t, text(), "breaking.Push")
-		require.Equal(t, 1, h.Users())
-		h.ports.Clients = ports
+		require.Equal(t, 1, h.Count(protocol.UserKind))
 	})
 }
 
-type breaking struct{ Clients }
+type breaking struct{}
 
-func (breaking) Push(model.ConnID, *model.Change) { panic("port") }
+func (breaking) Push(port.Origin, *actors.Effect) { panic("port") }
 
 // TestH7_MailboxSurvivesTheHost: even a fault of the host itself in a turn does
 // not stop a shard.

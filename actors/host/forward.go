@@ -6,15 +6,9 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 )
-
-// Mover is a Placer whose actors change nodes. A starting message that it refuses follows its actor.
-type Mover interface {
-	Placer
-	// Refuses reports whether the actor must not start on this node now. It never blocks.
-	Refuses(id uint64) bool
-}
 
 const (
 	maxHops = 4
@@ -36,7 +30,7 @@ type detours struct {
 
 type detour struct {
 	id      uint64
-	tracked *actors.Tracked
+	tracked *transit.Tracked
 	owner   mesh.Node // when it began to wait
 	since   time.Time
 }
@@ -46,9 +40,9 @@ func (k *kind) refuses(id uint64) bool { return k != nil && k.mover != nil && k.
 // forward takes a starting message that this node refuses. The first node passes it on at once.
 // Later ones wait, since their view may be the older one.
 func (h *Host) forward(k *kind, id uint64, m actors.Message) {
-	t, ok := m.(*actors.Tracked)
+	t, ok := m.(*transit.Tracked)
 	if !ok {
-		t = &actors.Tracked{Message: m}
+		t = &transit.Tracked{Message: m}
 	}
 	d := detour{id, t, k.mover.Owner(id), time.Now()}
 	if t.Hops == 0 && d.owner != 0 {
@@ -116,5 +110,5 @@ func (h *Host) passOn(k *kind, d detour, owner mesh.Node) {
 		_ = h.tellAway(to, m, next.Hops) // the link counts and logs a failure
 		return
 	}
-	h.sendAway([]actors.Delivery{{To: to, Message: &next, Start: true}})
+	h.sendAway([]transit.Delivery{{To: to, Message: &next, Start: true}})
 }

@@ -16,6 +16,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/port"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/work/throttle"
 )
 
@@ -31,15 +33,13 @@ type Host struct {
 	registry prometheus.Registerer // nil = none
 
 	registered []*kind
-	kinds      [256]*kind  // by number; nil = not registered
-	placers    [256]Placer // Spec.Placer by number: one load per message instead of two
-	builtin    [256]bool   // by number: the kind is one of Kith's own, registered or not
-	users      *kind
+	kinds      [256]*kind       // by number; nil = not registered
+	placers    [256]port.Placer // Spec.Placer by number: one load per message instead of two
+	traits     [256]port.Traits // by number, also of kinds that are not registered
 	monitors   monitors
 
-	effects                  [256]func(origin, *actors.Effect) // by kind, see connectPorts
-	loads, locates, commands limits
-	calls                    limits // of an application's actors
+	effects            [256]port.Handler // of Ports.Server, by kind
+	serverCalls, calls port.Limits       // of the actors with and without the trait EndsAtClose
 
 	shards     []*shard // of all kinds
 	shardPIDs  []*actor.PID
@@ -52,9 +52,6 @@ type Host struct {
 	faults     faults
 	losses     throttle.Lines[loss]
 	idle       idle
-
-	unread       atomic.Int32 // LoadFriends that wait for a worker
-	locatorFails atomic.Bool  // its last answer was incomplete
 
 	closing        atomic.Bool   // nothing more from outside
 	muted          atomic.Bool   // Config.CloseWait has passed
@@ -69,7 +66,7 @@ type Host struct {
 }
 
 // Open starts a host for the given kinds of actor. reg and log may be nil. It fails on an
-// invalid cfg or Spec, on a missing port, and on metrics that reg already has.
+// invalid cfg or Spec, and on metrics that reg already has.
 func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log *slog.Logger) (*Host, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("host: %w", err)
@@ -97,11 +94,10 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 	h.monitors = monitors{lastRef: rand.Uint64() &^ placedRef, targets: edges{}, watchers: edges{}}
 	h.lones = &lones{h: h}
 	h.pool = newPool(h)
-	h.loads = limits{"load", cfg.LoadWorkers, cfg.LoadQueue, cfg.LoadTimeout}
-	h.calls = limits{"call", cfg.LoadWorkers, cfg.LoadQueue, cfg.LoadTimeout}
-	h.locates = limits{"locate", cfg.LoadWorkers, cfg.LoadQueue, cfg.LocateTimeout}
-	h.commands = limits{"command", cfg.Commands, cfg.CommandQueue, cfg.CommandTimeout}
-	h.connectPorts()
+	h.calls = port.Limits{Name: "call", Workers: cfg.LoadWorkers, Queue: cfg.LoadQueue, Timeout: cfg.LoadTimeout}
+	h.serverCalls = h.calls
+	h.serverCalls.Name = "load"
+	h.connectServer()
 	h.pulse = newPulse(h)
 	if err := h.register(specs); err != nil {
 		return nil, fmt.Errorf("host: %w", err)
@@ -153,32 +149,32 @@ func (h *Host) acceptWith(b *baton, to actors.Address, m actors.Message, start b
 	return h.sendWith(b, to, delivery{to.ID, starting(m, start)}, start)
 }
 
-// Deliver takes a message from another node. For a built-in actor it waits as Admit does, and
-// then delivers the message in any case. It never waits for an application's actor.
-func (h *Host) Deliver(d actors.Delivery) { h.deliver(nil, d) }
+// Deliver takes a message from another node. For a kind with the trait Backpressure it waits as
+// Admit does, and then delivers the message in any case. It never waits for an application's actor.
+func (h *Host) Deliver(d transit.Delivery) { h.deliver(nil, d) }
 
 // deliver is Deliver with a baton, which may be nil.
-func (h *Host) deliver(b *baton, d actors.Delivery) {
-	if builtin := h.builtin[d.To.Kind]; builtin && h.Overloaded(d.To) {
+func (h *Host) deliver(b *baton, d transit.Delivery) {
+	if waits := h.traits[d.To.Kind].Backpressure; waits && h.Overloaded(d.To) {
 		b.release().schedule() // it may hold the mailbox that has to drain
 		_ = h.Admit(context.Background(), d.To)
-	} else if k := h.kinds[d.To.Kind]; !builtin && d.Start && k.refuses(d.To.ID) {
+	} else if k := h.kinds[d.To.Kind]; d.Start && k.refuses(d.To.ID) {
 		h.forward(k, d.To.ID, d.Message)
 		return
 	}
 	switch m := d.Message.(type) {
-	case *actors.Question:
+	case *transit.Question:
 		h.onQuestion(b, d.To, m)
 		return
-	case *actors.Response:
+	case *transit.Response:
 		h.asks.settle(m.Ask, replyOf(m))
 		return
-	case *actors.Bounce:
+	case *transit.Bounce:
 		h.onBounce(d.To, m)
 		return
-	case *actors.Watch:
+	case *transit.Watch:
 		// Even a host that closes says that it has no such actor, since a successor may wait for that.
-		if d = signal(d.To, m); !h.builtin[d.To.Kind] {
+		if d = signal(d.To, m); !h.traits[d.To.Kind].EndsAtClose {
 			_ = h.sendWith(b, d.To, delivery{d.To.ID, d.Message}, false)
 			return
 		}
@@ -254,7 +250,7 @@ func (h *Host) Ask(ctx context.Context, to actors.Address, question func(actors.
 	switch m := question(q.ask); {
 	case to.Node != 0:
 		h.askAway(to, q.ask, m)
-	case ctx.Done() != nil || h.builtin[to.Kind]:
+	case ctx.Done() != nil || h.traits[to.Kind].Registered:
 		c := asking(q.ask, m)
 		h.send(to, delivery{to.ID, &c}, c.start)
 	default:
@@ -341,7 +337,7 @@ func (h *Host) send(to actors.Address, d delivery, start bool) { _ = h.sendWith(
 // sendWith is send with a baton, which may be nil. Its errors are those of Post.
 func (h *Host) sendWith(b *baton, to actors.Address, d delivery, start bool) error {
 	if to.Node != 0 {
-		h.sendAway([]actors.Delivery{{To: to, Message: d.message(), Start: start}})
+		h.sendAway([]transit.Delivery{{To: to, Message: d.message(), Start: start}})
 		return nil
 	}
 	s := h.shardFor(to)
@@ -360,9 +356,9 @@ func (h *Host) sendWith(b *baton, to actors.Address, d delivery, start bool) err
 	}
 }
 
-// find is place for Send and Ask. The node addresses its own cells, which may end at any moment.
+// find is place for Send and Ask.
 func (h *Host) find(to actors.Address) actors.Address {
-	if h.placers[to.Kind] == nil || to.Kind == actors.CellKind && h.builtin[to.Kind] || h.lones.find(to) != nil {
+	if h.placers[to.Kind] == nil || h.traits[to.Kind].SelfAddressed || h.lones.find(to) != nil {
 		return to
 	}
 	return h.place(to)
@@ -378,7 +374,7 @@ func (h *Host) place(to actors.Address) actors.Address {
 }
 
 // sendAway hands over what is for other nodes.
-func (h *Host) sendAway(all []actors.Delivery) {
+func (h *Host) sendAway(all []transit.Delivery) {
 	if h.ports.Remote == nil {
 		for _, d := range all {
 			h.fail(d.To, &control{Message: d.Message}, noPort)
@@ -429,8 +425,8 @@ func (h *Host) sendLone(b *baton, to actors.Address, d delivery, start bool) err
 }
 
 // answer posts what an actor asked for to the same life of it.
-func (h *Host) answer(to origin, m actors.Message) {
-	c := &control{Message: m, incarnation: to.incarnation}
+func (h *Host) answer(to port.Origin, m actors.Message) {
+	c := &control{Message: m, incarnation: to.Incarnation}
 	if h.shardFor(to.Address) != nil {
 		h.send(to.Address, delivery{to.ID, c}, false)
 		return
@@ -443,10 +439,8 @@ func (h *Host) answer(to origin, m actors.Message) {
 
 // apply does what a Core wants done, but for what its owner does itself: Send,
 // Start, Reply, Monitor, Demonitor, Timer, Stop, and the Calls of its extension.
-func (h *Host) apply(from origin, e *actors.Effect) {
+func (h *Host) apply(from port.Origin, e *actors.Effect) {
 	switch {
-	case e.Kind == actors.Push:
-		h.ports.Clients.Push(e.Conn, e.Change)
 	case e.Kind == actors.Call:
 		h.call(from, e.Value)
 	case h.effects[e.Kind] != nil:

@@ -16,9 +16,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
+	dto "github.com/prometheus/client_model/go"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/presence"
@@ -35,7 +38,7 @@ func TestMain(m *testing.M) {
 const toyKind = actors.Kind(200)
 
 func toyAddress(id uint64) actors.Address { return actors.Address{Kind: toyKind, ID: id} }
-func user(id uint64) actors.Address       { return actors.User(presence.UserID(id)) }
+func user(id uint64) actors.Address       { return protocol.User(presence.UserID(id)) }
 
 // toyCore does what a func says.
 type toyCore struct {
@@ -80,7 +83,7 @@ func stop() actors.Message {
 type fakePorts struct {
 	mu     sync.Mutex
 	events []any
-	load   func(ctx context.Context, id presence.UserID) *actors.FriendsLoaded
+	load   func(ctx context.Context, id presence.UserID) *protocol.FriendsLoaded
 }
 
 type (
@@ -119,24 +122,24 @@ func (p *fakePorts) Push(c model.ConnID, ch *model.Change)    { p.add(pushed{c, 
 func (p *fakePorts) Notify(c model.ConnID, n model.Notice)    { p.add(notified{c, n}) }
 func (p *fakePorts) Close(c model.ConnID, k model.CloseCode)  { p.add(ended{c, k}) }
 
-func (p *fakePorts) LoadFriends(ctx context.Context, id presence.UserID) *actors.FriendsLoaded {
+func (p *fakePorts) LoadFriends(ctx context.Context, id presence.UserID) *protocol.FriendsLoaded {
 	if p.load != nil {
 		return p.load(ctx, id)
 	}
-	return &actors.FriendsLoaded{Self: presence.PublicID("self")}
+	return &protocol.FriendsLoaded{Self: presence.PublicID("self")}
 }
 
-func (p *fakePorts) LoadFriend(_ context.Context, _, friend presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend}, Friends: true}
+func (p *fakePorts) LoadFriend(_ context.Context, _, friend presence.UserID) *protocol.FriendLoaded {
+	return &protocol.FriendLoaded{Friendship: model.Friendship{Friend: friend}, Friends: true}
 }
 
-func (p *fakePorts) Permit(_ context.Context, _ presence.UserID, asked *actors.Permitting) *actors.Permitted {
-	return &actors.Permitted{From: asked.From}
+func (p *fakePorts) Permit(_ context.Context, _ presence.UserID, asked *protocol.Permitting) *protocol.Permitted {
+	return &protocol.Permitted{From: asked.From}
 }
 
-func (p *fakePorts) Remember(_ context.Context, _ presence.UserID, r *actors.Remembering) *actors.Remembered {
+func (p *fakePorts) Remember(_ context.Context, _ presence.UserID, r *protocol.Remembering) *protocol.Remembered {
 	p.add(r)
-	return &actors.Remembered{}
+	return &protocol.Remembered{}
 }
 
 // testConfig is Default with a few shards, so that messages cross them.
@@ -146,12 +149,50 @@ func testConfig() Config {
 	return cfg
 }
 
+var resync actors.Message = &protocol.Resync{}
+
+// serving builds the location server into a host, since it is the one that uses all traits.
+func serving(ports builtin.Ports) Ports { return servingWith(builtin.Default(), ports) }
+
+func servingWith(cfg builtin.Config, ports builtin.Ports) Ports {
+	return Ports{Server: builtin.New(cfg, ports)}
+}
+
+func (h *Host) server() *builtin.Server { return h.ports.Server.(*builtin.Server) }
+
+func (h *Host) openAsks() int {
+	h.asks.mu.Lock()
+	defer h.asks.mu.Unlock()
+	n := h.asks.shared
+	for _, count := range h.asks.counts {
+		n += count
+	}
+	return n
+}
+
+// series returns the series of a metric.
+func (h *Host) series(t testing.TB, name string) []*dto.Metric {
+	families, err := h.metrics.own.Gather()
+	require.NoError(t, err)
+	i := slices.IndexFunc(families, func(f *dto.MetricFamily) bool { return f.GetName() == name })
+	require.GreaterOrEqual(t, i, 0, name)
+	return families[i].GetMetric()
+}
+
+// metric returns the sum of a counter or a gauge.
+func (h *Host) metric(t testing.TB, name string) (sum int) {
+	for _, m := range h.series(t, name) {
+		sum += int(m.GetCounter().GetValue() + m.GetGauge().GetValue())
+	}
+	return sum
+}
+
 // openKinds opens a host for unsupervised kinds. Users are sharded, and all other actors are dedicated.
 func openKinds(cfg Config, ports Ports, factories map[actors.Kind]Factory, reg prometheus.Registerer, log *slog.Logger) (*Host, error) {
 	var specs []Spec
 	for _, kind := range slices.Sorted(maps.Keys(factories)) {
-		spec := Spec{Kind: kind, New: factories[kind], Broadcast: kind == actors.RoomKind}
-		if kind == actors.UserKind {
+		spec := Spec{Kind: kind, New: factories[kind], Broadcast: kind == protocol.RoomKind}
+		if kind == protocol.UserKind {
 			spec.Placement = Sharded
 		}
 		specs = append(specs, spec)
@@ -161,7 +202,7 @@ func openKinds(cfg Config, ports Ports, factories map[actors.Kind]Factory, reg p
 
 func newHost(t testing.TB, cfg Config, ports *fakePorts, factories map[actors.Kind]Factory) *Host {
 	t.Helper()
-	h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports}, factories, prometheus.NewRegistry(), nil)
+	h, err := openKinds(cfg, serving(builtin.Ports{Clients: ports, Loader: ports}), factories, prometheus.NewRegistry(), nil)
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		if !h.closing.Load() { // else the test has closed it, in its own way
@@ -175,7 +216,7 @@ func newHost(t testing.TB, cfg Config, ports *fakePorts, factories map[actors.Ki
 func newHostFor(t testing.TB, cfg Config, factories map[actors.Kind]Factory) *Host {
 	t.Helper()
 	ports := &fakePorts{}
-	h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports}, factories, nil, nil)
+	h, err := openKinds(cfg, serving(builtin.Ports{Clients: ports, Loader: ports}), factories, nil, nil)
 	require.NoError(t, err)
 	return h
 }
@@ -192,7 +233,7 @@ func closeHost(t testing.TB, h *Host) {
 func hosted(t *testing.T, f func(t *testing.T, h *Host, ports *fakePorts)) {
 	synctest.Test(t, func(t *testing.T) {
 		ports := &fakePorts{}
-		h := newHost(t, testConfig(), ports, map[actors.Kind]Factory{actors.UserKind: scripted(nil), toyKind: scripted(nil)})
+		h := newHost(t, testConfig(), ports, map[actors.Kind]Factory{protocol.UserKind: scripted(nil), toyKind: scripted(nil)})
 		f(t, h, ports)
 	})
 }
@@ -243,11 +284,11 @@ func TestH2_EffectsInOrder(t *testing.T) {
 		welcome, change := &model.Welcome{}, &model.Change{}
 		notice := model.Notice{Kind: model.Accepted, User: "a"}
 		h.Start(to, do(func(_ *toyCore, _ time.Time, out *actors.Outbox) {
-			out.Welcome(1, welcome)
-			out.Push(1, change)
-			out.Notify(2, notice)
-			out.Push(1, change)
-			out.Close(1, model.Replaced)
+			protocol.Welcome(out, 1, welcome)
+			protocol.Push(out, 1, change)
+			protocol.Notify(out, 2, notice)
+			protocol.Push(out, 1, change)
+			protocol.Close(out, 1, model.Replaced)
 			out.Stop()
 		}))
 		synctest.Wait()
@@ -279,7 +320,7 @@ func TestH6_TimerReplacedAndCancelled(t *testing.T) {
 				woken = append(woken, wake{kind, now.Sub(start)})
 			})
 		}
-		h := newHost(t, testConfig(), &fakePorts{}, map[actors.Kind]Factory{actors.UserKind: core(actors.UserKind), toyKind: core(toyKind)})
+		h := newHost(t, testConfig(), &fakePorts{}, map[actors.Kind]Factory{protocol.UserKind: core(protocol.UserKind), toyKind: core(toyKind)})
 		for _, to := range []actors.Address{user(1), toyAddress(1)} {
 			woken = nil
 			start = time.Now()
@@ -322,12 +363,12 @@ func TestH7_PanicEndsOneActor(t *testing.T) {
 		h.Start(other, count)
 		h.Start(to, do(func(_ *toyCore, now time.Time, out *actors.Outbox) {
 			out.Timer(now.Add(time.Second))
-			out.Push(9, &model.Change{})
+			protocol.Push(out, 9, &model.Change{})
 		}))
 		synctest.Wait()
 		require.Len(t, ports.seen(), 1)
 		h.Send(to, do(func(_ *toyCore, _ time.Time, out *actors.Outbox) {
-			out.Push(9, &model.Change{})
+			protocol.Push(out, 9, &model.Change{})
 			panic(errors.New("secret 52.5"))
 		}))
 		h.Send(to, count)
@@ -337,7 +378,7 @@ func TestH7_PanicEndsOneActor(t *testing.T) {
 		require.EqualValues(t, 2, steps.Load(), "the other goes on, the broken one gets nothing more")
 		require.Len(t, ports.seen(), 1, "effects of the step that panicked are discarded")
 		require.Equal(t, 1, h.droppedFor(noActor))
-		require.InDelta(t, 1, testutil.ToFloat64(h.metrics.panics.WithLabelValues(to.Kind.String())), 0)
+		require.InDelta(t, 1, testutil.ToFloat64(h.metrics.panics.WithLabelValues(h.kindName(to.Kind))), 0)
 		h.Start(to, count)
 		synctest.Wait()
 		require.EqualValues(t, 3, steps.Load(), "a starting message makes a new one")

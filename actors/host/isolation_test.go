@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 // block keeps its receiver in one Step until the test ends.
@@ -23,7 +24,7 @@ func TestR6_H22_DeliverDoesNotWaitForAnApplication(t *testing.T) {
 		h, began := openToys(t, spec, Ports{}), time.Now()
 		h.Start(toyAddress(1), block(t))
 		for range 100 {
-			h.Deliver(actors.Delivery{To: toyAddress(1), Message: resync})
+			h.Deliver(transit.Delivery{To: toyAddress(1), Message: resync})
 		}
 		require.Zero(t, time.Since(began))
 		require.Equal(t, 10, h.kinds[toyKind].queued())

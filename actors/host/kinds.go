@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/port"
 )
 
 // Placement says how the actors of a kind are scheduled on their node.
@@ -43,14 +44,13 @@ type Spec struct {
 	Placement Placement
 	// Mailbox bounds a mailbox, in messages. The excess is refused, and Admit waits from half
 	// of it. 0 = Config.Mailbox, or for a shard 1,048,576, with Admit at Config.HighWater.
-	// The users' shards refuse nothing: Admit waits from the bound itself.
 	Mailbox int
 	Policy  Policy
 	// Strategy says which of an actor's children restart when one of them fails.
 	Strategy Strategy
 
-	Placer    Placer // chooses the node for addresses without one; nil = this node
-	Broadcast bool   // ID 0 addresses all actors of the kind; Dedicated only
+	Placer    port.Placer // chooses the node for addresses without one; nil = this node
+	Broadcast bool        // ID 0 addresses all actors of the kind; Dedicated only
 }
 
 func (s *Spec) validate() error {
@@ -72,14 +72,15 @@ func (s *Spec) validate() error {
 // kind is a registered Spec and its running actors.
 type kind struct {
 	Spec
+	traits      port.Traits
 	shards      []*shard                 // nil unless Sharded
 	stripes     [lonesStripes]loneStripe // dedicated actors, by id
 	running     atomic.Int64             // dedicated actors
 	tally       tally                    // of dedicated mailboxes
 	queue       runQueue                 // of an application's dedicated mailboxes
 	supervisor  supervisor
-	high, limit int   // of a shard: where Admit waits, and where it refuses; 0 = never
-	mover       Mover // the Placer, if it is one
+	high, limit int        // of a shard: where Admit waits, and where it refuses; 0 = never
+	mover       port.Mover // the Placer, if it is one
 	detours     detours
 	restarts    prometheus.Counter
 }
@@ -89,12 +90,8 @@ const shardMailbox = 1 << 20
 
 // register adds the kinds to a host that has not started yet.
 func (h *Host) register(specs []Spec) error {
-	for number := actors.UserKind; number <= actors.LedgerKind; number++ {
-		h.builtin[number] = true
-	}
 	for _, spec := range specs {
-		spec.Name = cmp.Or(spec.Name, spec.Kind.String())
-		h.builtin[spec.Kind] = h.builtin[spec.Kind] && spec.Name == spec.Kind.String()
+		spec.Name = cmp.Or(spec.Name, h.kindName(spec.Kind))
 		if err := spec.validate(); err != nil {
 			return fmt.Errorf("kind %s: %w", spec.Name, err)
 		}
@@ -103,23 +100,15 @@ func (h *Host) register(specs []Spec) error {
 		}
 		h.registered = append(h.registered, h.addKind(spec))
 	}
-	// Everyone, Sample and Locate work on the users' shards, even if those stay empty.
-	switch h.users = h.kinds[actors.UserKind]; {
-	case h.users == nil:
-		h.users = h.addKind(Spec{Kind: actors.UserKind, Placement: Sharded})
-	case h.users.Placement != Sharded || h.ports.Clients == nil || h.ports.Loader == nil:
-		return fmt.Errorf("kind %s: number 1 is reserved for users, which are Sharded and need the ports Clients and Loader; "+
-			"number other kinds from actors.FirstAppKind (%d)", h.users.Name, actors.FirstAppKind)
-	}
 	return nil
 }
 
 func (h *Host) addKind(spec Spec) *kind {
-	k := &kind{Spec: spec, queue: runQueue{dispatcher: &h.dispatcher}}
+	k := &kind{Spec: spec, traits: h.traits[spec.Kind], queue: runQueue{dispatcher: &h.dispatcher}}
 	k.supervisor.init(h, k)
 	k.Mailbox = cmp.Or(spec.Mailbox, h.cfg.Mailbox)
 	if k.Placement == Sharded {
-		if k.high = cmp.Or(spec.Mailbox, h.cfg.HighWater); !h.builtin[k.Kind] {
+		if k.high = cmp.Or(spec.Mailbox, h.cfg.HighWater); !k.traits.Backpressure {
 			k.high, k.limit = cmp.Or(spec.Mailbox/2, h.cfg.HighWater), cmp.Or(spec.Mailbox, shardMailbox)
 		}
 		for n := range h.cfg.Shards {
@@ -127,7 +116,7 @@ func (h *Host) addKind(spec Spec) *kind {
 		}
 		h.shards = append(h.shards, k.shards...)
 	}
-	k.mover, _ = k.Placer.(Mover)
+	k.mover, _ = k.Placer.(port.Mover)
 	h.kinds[k.Kind], h.placers[k.Kind] = k, k.Placer
 	return k
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 func TestOpen_PolicyThatNeverRestarts(t *testing.T) {
@@ -25,16 +27,18 @@ func TestOpen_PolicyThatNeverRestarts(t *testing.T) {
 	require.NoError(t, open(Policy{Cooldown: time.Second}), "restarts after the cooldown")
 }
 
-func TestOpen_KindOneIsReserved(t *testing.T) {
-	_, err := Open(Default(), Ports{}, []Spec{{Kind: 1, Name: "counter", New: scripted(nil)}}, nil, nil)
-	require.ErrorContains(t, err, "kind counter: number 1 is reserved")
+func TestOpen_AHostAloneReservesNoKind(t *testing.T) {
+	h, err := Open(Default(), Ports{}, []Spec{{Kind: 1, Name: "counter", New: scripted(nil)}}, nil, nil)
+	require.NoError(t, err)
+	require.Zero(t, h.traits[1])
+	closeHost(t, h)
 }
 
 func TestH21_DownPrintsTheKindsName(t *testing.T) {
 	inBothPlacements(t, func(t *testing.T, spec Spec) {
-		spec.Kind = actors.InstanceKind
+		spec.Kind = protocol.InstanceKind
 		h := openToys(t, spec, Ports{})
-		h.Start(actors.Self, effects(func(out *actors.Outbox) { out.Monitor(actors.Address{Kind: spec.Kind, ID: 2}) }))
+		h.Start(protocol.Self, effects(func(out *actors.Outbox) { out.Monitor(actors.Address{Kind: spec.Kind, ID: 2}) }))
 		require.Equal(t, "[down toy:2 no-actor]", fmt.Sprint(h.after(0)))
 	})
 }
@@ -67,9 +71,9 @@ func TestH19_OutsideMessagesArePlaced(t *testing.T) {
 		}
 		require.Equal(t, []actors.Message{resync, tick}, h.after(0))
 		there := actors.Address{Kind: toyKind, ID: 1, Node: 3}
-		require.Equal(t, [][]actors.Delivery{{{To: there, Message: resync, Start: true}}, {{To: there, Message: tick}}}, away.sent)
+		require.Equal(t, [][]transit.Delivery{{{To: there, Message: resync, Start: true}}, {{To: there, Message: tick}}}, away.sent)
 
-		h.Deliver(actors.Delivery{To: toyAddress(1), Message: resync, Start: true})
+		h.Deliver(transit.Delivery{To: toyAddress(1), Message: resync, Start: true})
 		h.SendAll(toyKind, tick)
 		require.Len(t, h.after(0), 3, "neither is forwarded")
 		if spec.Placement == Dedicated {
@@ -125,9 +129,9 @@ func TestOutbox_SelfAskerAndSpawn(t *testing.T) {
 			require.Equal(t, toyAddress(id), self)
 			h.Send(toyAddress(id), effects(func(out *actors.Outbox) {
 				out.Spawn(toyKind, nothing())
-				out.Send(out.Spawn(toyKind, nothing()), &actors.Inspect{Ask: out.Asker})
+				out.Send(out.Spawn(toyKind, nothing()), &protocol.Inspect{Ask: out.Asker})
 			}))
-			require.Equal(t, []actors.Message{&actors.Inspect{}}, h.after(0))
+			require.Equal(t, []actors.Message{&protocol.Inspect{}}, h.after(0))
 		}
 		require.Equal(t, 30, h.Count(toyKind))
 	})

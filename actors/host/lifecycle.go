@@ -6,6 +6,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 // firstID begins a range of ids for Outbox.Spawn.
@@ -20,7 +22,7 @@ func (h *Host) spawn(k *kind, id uint64, now time.Time, c *control) (core actors
 	}
 	admission, ok := k.supervisor.admit(id, c.Message)
 	if !ok {
-		h.refuseAttach(k.address(id), c.Message)
+		h.abandon(k.address(id), nil, c.Message)
 		h.dropControl(k.address(id), c, crashLoop)
 		return nil, nil, false
 	}
@@ -58,7 +60,7 @@ func (h *Host) spawnChild(k *kind, id uint64, now time.Time, birth *life.Birth) 
 
 // exited reports the end of an actor, whose extension may be nil. Its owner must send the
 // returned signals behind the actor's own messages.
-func (h *Host) exited(k *kind, id uint64, core actors.Core, why actors.ExitReason, x *extension) (signals []actors.Delivery) {
+func (h *Host) exited(k *kind, id uint64, core actors.Core, why actors.ExitReason, x *extension) (signals []transit.Delivery) {
 	var parent actors.Address
 	var isChild, moved bool
 	if x != nil {
@@ -86,7 +88,7 @@ func (h *Host) exited(k *kind, id uint64, core actors.Core, why actors.ExitReaso
 }
 
 func release(core actors.Core) {
-	if r, ok := core.(actors.Releaser); ok {
+	if r, ok := core.(scratch.Releaser); ok {
 		r.Release()
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -31,7 +33,7 @@ func (l *listeners) factories() map[actors.Kind]Factory {
 			l.all[kind] = append(l.all[kind], m)
 		})
 	}
-	return map[actors.Kind]Factory{actors.UserKind: of(actors.UserKind), toyKind: of(toyKind)}
+	return map[actors.Kind]Factory{protocol.UserKind: of(protocol.UserKind), toyKind: of(toyKind)}
 }
 
 // heard returns, once all is quiet in the bubble, what came to actors of a kind.
@@ -43,7 +45,7 @@ func (l *listeners) heard(kind actors.Kind) []actors.Message {
 }
 
 // listening runs f in a bubble for one kind of actor at a time.
-func listening(t *testing.T, cfg Config, load func(context.Context, presence.UserID) *actors.FriendsLoaded,
+func listening(t *testing.T, cfg Config, load func(context.Context, presence.UserID) *protocol.FriendsLoaded,
 	f func(t *testing.T, h *Host, to actors.Address, heard func() []actors.Message),
 ) {
 	for name, to := range map[string]actors.Address{"user": user(7), "toy": toyAddress(7)} {
@@ -58,24 +60,24 @@ func listening(t *testing.T, cfg Config, load func(context.Context, presence.Use
 }
 
 func loadFriends() actors.Message {
-	return do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { out.LoadFriends() })
+	return do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { protocol.LoadFriends(out) })
 }
 
 func TestH9_LoadsAreAnswered(t *testing.T) {
 	listening(t, testConfig(), nil, func(t *testing.T, h *Host, to actors.Address, heard func() []actors.Message) {
 		h.Start(to, loadFriends())
-		require.Equal(t, []actors.Message{&actors.FriendsLoaded{Self: "self"}}, heard())
-		h.Send(to, do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { out.LoadFriend(12) }))
-		require.Equal(t, &actors.FriendLoaded{Friendship: model.Friendship{Friend: 12}, Friends: true}, heard()[1])
+		require.Equal(t, []actors.Message{&protocol.FriendsLoaded{Self: "self"}}, heard())
+		h.Send(to, do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { protocol.LoadFriend(out, 12) }))
+		require.Equal(t, &protocol.FriendLoaded{Friendship: model.Friendship{Friend: 12}, Friends: true}, heard()[1])
 	})
 }
 
 // TestH9_OnlyTheLifeThatAsked: an answer that comes late, to an actor that has
 // ended or begun anew, is dropped.
 func TestH9_OnlyTheLifeThatAsked(t *testing.T) {
-	slow := func(context.Context, presence.UserID) *actors.FriendsLoaded {
+	slow := func(context.Context, presence.UserID) *protocol.FriendsLoaded {
 		time.Sleep(time.Second)
-		return &actors.FriendsLoaded{}
+		return &protocol.FriendsLoaded{}
 	}
 	listening(t, testConfig(), slow, func(t *testing.T, h *Host, to actors.Address, heard func() []actors.Message) {
 		h.Start(to, loadFriends())
@@ -101,12 +103,12 @@ func TestH9_FullQueueIsAnswered(t *testing.T) {
 	cfg := testConfig()
 	cfg.LoadWorkers, cfg.LoadQueue = 1, 2
 	running, most := 0, 0
-	slow := func(context.Context, presence.UserID) *actors.FriendsLoaded {
+	slow := func(context.Context, presence.UserID) *protocol.FriendsLoaded {
 		running++
 		most = max(most, running)
 		time.Sleep(time.Second)
 		running--
-		return &actors.FriendsLoaded{}
+		return &protocol.FriendsLoaded{}
 	}
 	listening(t, cfg, slow, func(t *testing.T, h *Host, to actors.Address, heard func() []actors.Message) {
 		h.Start(to, loadFriends())
@@ -116,19 +118,19 @@ func TestH9_FullQueueIsAnswered(t *testing.T) {
 		}
 		refused := heard()
 		require.Len(t, refused, 1)
-		require.ErrorIs(t, refused[0].(*actors.FriendsLoaded).Err, ErrBusy)
+		require.ErrorIs(t, refused[0].(*protocol.FriendsLoaded).Err, ErrBusy)
 		require.InDelta(t, 1, testutil.ToFloat64(h.metrics.refused), 0)
-		require.Equal(t, 2, h.QueuedLogins())
+		require.Equal(t, 2, h.server().QueuedLogins())
 		time.Sleep(10 * time.Second)
 		require.Len(t, heard(), 4)
-		require.Zero(t, h.QueuedLogins())
+		require.Zero(t, h.server().QueuedLogins())
 		require.Equal(t, 1, most)
 	})
 }
 
 // TestH9_LoaderThatFails: a panic, a nil and a read without end are answered.
 func TestH9_LoaderThatFails(t *testing.T) {
-	loader := func(ctx context.Context, _ presence.UserID) *actors.FriendsLoaded {
+	loader := func(ctx context.Context, _ presence.UserID) *protocol.FriendsLoaded {
 		switch deadline, _ := ctx.Deadline(); {
 		case time.Now().Unix()%3 == 0:
 			panic("secret")
@@ -137,7 +139,7 @@ func TestH9_LoaderThatFails(t *testing.T) {
 		default:
 			require.Positive(t, time.Until(deadline))
 			<-ctx.Done()
-			return &actors.FriendsLoaded{Err: ctx.Err()}
+			return &protocol.FriendsLoaded{Err: ctx.Err()}
 		}
 	}
 	listening(t, testConfig(), loader, func(t *testing.T, h *Host, to actors.Address, heard func() []actors.Message) {
@@ -145,14 +147,14 @@ func TestH9_LoaderThatFails(t *testing.T) {
 		for n := 1; n <= 3; n++ {
 			time.Sleep(h.cfg.LoadTimeout + time.Second)
 			require.Len(t, heard(), n)
-			require.Error(t, heard()[n-1].(*actors.FriendsLoaded).Err)
+			require.Error(t, heard()[n-1].(*protocol.FriendsLoaded).Err)
 			h.Send(to, loadFriends())
 		}
 	})
 }
 
 func locateAll(ids ...presence.UserID) actors.Message {
-	return do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { out.Locate(ids) })
+	return do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { protocol.Locate(out, ids) })
 }
 
 func TestH10_Locate(t *testing.T) {
@@ -171,7 +173,7 @@ func TestH10_Locate(t *testing.T) {
 			}
 		}
 		h.Start(to, locateAll(asked...))
-		require.Equal(t, []actors.Message{&actors.Located{Asked: asked, Online: online}}, heard())
+		require.Equal(t, []actors.Message{&protocol.Located{Asked: asked, Online: online}}, heard())
 	})
 }
 
@@ -179,11 +181,11 @@ func TestH10_Locate(t *testing.T) {
 func TestH10_OneFindsTheOther(t *testing.T) {
 	finds := make(chan bool, 2)
 	factory := scripted(func(_ *toyCore, _ time.Time, m actors.Message, _ *actors.Outbox) {
-		if found, ok := m.(*actors.Located); ok {
+		if found, ok := m.(*protocol.Located); ok {
 			finds <- len(found.Online) == 1
 		}
 	})
-	h := newHostFor(t, testConfig(), map[actors.Kind]Factory{actors.UserKind: factory})
+	h := newHostFor(t, testConfig(), map[actors.Kind]Factory{protocol.UserKind: factory})
 	defer closeHost(t, h)
 	for round := range uint64(2000) {
 		a, b := 2*round, 2*round+1
@@ -201,7 +203,7 @@ func TestH9_SlowServiceDelaysNoOther(t *testing.T) {
 		services := new(Services)
 		HandleCall(services, func(ctx context.Context, _ bool) (any, error) { return <-ctx.Done(), nil })
 		HandleCall(services, func(_ context.Context, n int) (int, error) { return n, nil })
-		h := openToys(t, spec, Ports{Services: services, Loader: &fakePorts{}})
+		h := openToys(t, spec, Ports{Services: services, Server: builtin.New(builtin.Default(), builtin.Ports{Loader: &fakePorts{}})})
 		for range h.cfg.LoadWorkers + 1 {
 			h.Start(toyAddress(1), effects(func(out *actors.Outbox) { out.Call(true) }))
 		}

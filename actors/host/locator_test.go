@@ -9,10 +9,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -22,20 +23,20 @@ type locator struct {
 	self  presence.UserID
 	ids   []presence.UserID
 	names []presence.PublicID
-	do    func() *actors.Located
+	do    func() *protocol.Located
 	calls int
 }
 
-func (l *locator) Locate(_ context.Context, self presence.UserID, ids []presence.UserID, names []presence.PublicID) *actors.Located {
+func (l *locator) Locate(_ context.Context, self presence.UserID, ids []presence.UserID, names []presence.PublicID) *protocol.Located {
 	l.self, l.ids, l.names = self, ids, names
 	l.calls++
 	return l.do()
 }
 
 // locatorFunc is a Locator that does what it says.
-type locatorFunc func(context.Context) *actors.Located
+type locatorFunc func(context.Context) *protocol.Located
 
-func (f locatorFunc) Locate(ctx context.Context, _ presence.UserID, _ []presence.UserID, _ []presence.PublicID) *actors.Located {
+func (f locatorFunc) Locate(ctx context.Context, _ presence.UserID, _ []presence.UserID, _ []presence.PublicID) *protocol.Located {
 	return f(ctx)
 }
 
@@ -43,33 +44,33 @@ func (f locatorFunc) Locate(ctx context.Context, _ presence.UserID, _ []presence
 func TestH10_LocatorIsAskedForOthers(t *testing.T) {
 	asked := []presence.UserID{5, 8, 6, 9, 7}
 	named := do(func(_ *toyCore, _ time.Time, out *actors.Outbox) {
-		out.LocateNamed(asked, []presence.PublicID{"e", "h", "f", "i", "g"})
+		protocol.LocateNamed(out, asked, []presence.PublicID{"e", "h", "f", "i", "g"})
 	})
 	here := []presence.UserID{8, 9}
 	for name, c := range map[string]struct {
-		do      func() *actors.Located
+		do      func() *protocol.Located
 		online  []presence.UserID
 		partial bool
 	}{
-		"finds":   {func() *actors.Located { return &actors.Located{Online: []presence.UserID{7, 5}} }, []presence.UserID{5, 8, 9, 7}, false},
-		"nobody":  {func() *actors.Located { return &actors.Located{} }, here, false},
-		"some":    {func() *actors.Located { return &actors.Located{Online: []presence.UserID{6}, Partial: true} }, []presence.UserID{8, 6, 9}, true},
-		"fails":   {func() *actors.Located { return &actors.Located{Err: errors.New("away")} }, here, true},
-		"nothing": {func() *actors.Located { return nil }, here, true},
-		"panics":  {func() *actors.Located { panic("secret") }, here, true},
+		"finds":   {func() *protocol.Located { return &protocol.Located{Online: []presence.UserID{7, 5}} }, []presence.UserID{5, 8, 9, 7}, false},
+		"nobody":  {func() *protocol.Located { return &protocol.Located{} }, here, false},
+		"some":    {func() *protocol.Located { return &protocol.Located{Online: []presence.UserID{6}, Partial: true} }, []presence.UserID{8, 6, 9}, true},
+		"fails":   {func() *protocol.Located { return &protocol.Located{Err: errors.New("away")} }, here, true},
+		"nothing": {func() *protocol.Located { return nil }, here, true},
+		"panics":  {func() *protocol.Located { panic("secret") }, here, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var l listeners
 				ports, there := &fakePorts{}, &locator{do: c.do}
-				h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Locator: there}, l.factories(), nil, nil)
+				h, err := openKinds(testConfig(), serving(builtin.Ports{Clients: ports, Loader: ports, Locator: there}), l.factories(), nil, nil)
 				require.NoError(t, err)
 				defer closeHost(t, h)
 				h.Start(user(8), nothing())
 				h.Start(user(9), nothing())
 				synctest.Wait()
 				h.Start(user(1), named)
-				require.Equal(t, []actors.Message{&actors.Located{Asked: asked, Online: c.online, Partial: c.partial}}, l.heard(actors.UserKind))
+				require.Equal(t, []actors.Message{&protocol.Located{Asked: asked, Online: c.online, Partial: c.partial}}, l.heard(protocol.UserKind))
 				require.Equal(t, presence.UserID(1), there.self)
 				require.Equal(t, []presence.UserID{5, 6, 7}, there.ids)
 				require.Equal(t, []presence.PublicID{"e", "f", "g"}, there.names)
@@ -77,13 +78,13 @@ func TestH10_LocatorIsAskedForOthers(t *testing.T) {
 				if c.partial {
 					partials = 1
 				}
-				require.InDelta(t, partials, testutil.ToFloat64(h.metrics.partial), 0)
+				require.EqualValues(t, partials, h.metric(t, "kith_locates_partial_total"))
 
 				h.Send(user(1), locateAll(8, 9))
-				require.Len(t, l.heard(actors.UserKind), 2)
+				require.Len(t, l.heard(protocol.UserKind), 2)
 				require.Equal(t, 1, there.calls, "all of them are here")
 				h.Send(user(1), locateAll(4))
-				require.Len(t, l.heard(actors.UserKind), 3)
+				require.Len(t, l.heard(protocol.UserKind), 3)
 				require.Nil(t, there.names, "not known")
 			})
 		})
@@ -96,22 +97,22 @@ func TestH10_FullQueueIsAnswered(t *testing.T) {
 		cfg := testConfig()
 		cfg.LoadWorkers, cfg.LoadQueue = 1, 1
 		var l listeners
-		ports, slow := &fakePorts{}, &locator{do: func() *actors.Located {
+		ports, slow := &fakePorts{}, &locator{do: func() *protocol.Located {
 			time.Sleep(time.Second)
-			return &actors.Located{}
+			return &protocol.Located{}
 		}}
-		h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Locator: slow}, l.factories(), nil, nil)
+		h, err := openKinds(cfg, serving(builtin.Ports{Clients: ports, Loader: ports, Locator: slow}), l.factories(), nil, nil)
 		require.NoError(t, err)
 		defer closeHost(t, h)
 		h.Start(user(1), locateAll(5))
 		synctest.Wait()
 		h.Send(user(1), locateAll(6))
 		h.Send(user(1), locateAll(7))
-		refused := l.heard(actors.UserKind)
+		refused := l.heard(protocol.UserKind)
 		require.Len(t, refused, 1)
-		require.Equal(t, []presence.UserID{7}, refused[0].(*actors.Located).Asked)
-		require.NoError(t, refused[0].(*actors.Located).Err)
-		require.True(t, refused[0].(*actors.Located).Partial)
+		require.Equal(t, []presence.UserID{7}, refused[0].(*protocol.Located).Asked)
+		require.NoError(t, refused[0].(*protocol.Located).Err)
+		require.True(t, refused[0].(*protocol.Located).Partial)
 	})
 }
 
@@ -124,18 +125,18 @@ func TestH10_ALocatorThatHangsDelaysNobody(t *testing.T) {
 		var hanging atomic.Bool
 		hanging.Store(true)
 		var calls atomic.Int64
-		beyond := locatorFunc(func(ctx context.Context) *actors.Located {
+		beyond := locatorFunc(func(ctx context.Context) *protocol.Located {
 			calls.Add(1)
 			if hanging.Load() {
 				<-ctx.Done()
-				return &actors.Located{Err: ctx.Err()}
+				return &protocol.Located{Err: ctx.Err()}
 			}
-			return &actors.Located{Online: []presence.UserID{500}}
+			return &protocol.Located{Online: []presence.UserID{500}}
 		})
 		const users = 200
 		var mu sync.Mutex
 		type answer struct {
-			*actors.Located
+			*protocol.Located
 			after time.Duration
 		}
 		answers, asked := map[uint64]answer{}, map[uint64]time.Time{}
@@ -151,17 +152,17 @@ func TestH10_ALocatorThatHangsDelaysNobody(t *testing.T) {
 			mu.Lock()
 			defer mu.Unlock()
 			asked[c.id] = now
-			out.Locate([]presence.UserID{presence.UserID((c.id + 1) % users), 500})
+			protocol.Locate(out, []presence.UserID{presence.UserID((c.id + 1) % users), 500})
 		}
 		factory := scripted(func(c *toyCore, now time.Time, m actors.Message, _ *actors.Outbox) {
 			mu.Lock()
 			defer mu.Unlock()
-			if found, ok := m.(*actors.Located); ok {
+			if found, ok := m.(*protocol.Located); ok {
 				answers[c.id] = answer{found, now.Sub(asked[c.id])}
 			}
 		})
 		ports := &fakePorts{}
-		h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Locator: beyond}, map[actors.Kind]Factory{actors.UserKind: factory}, nil, nil)
+		h, err := openKinds(cfg, serving(builtin.Ports{Clients: ports, Loader: ports, Locator: beyond}), map[actors.Kind]Factory{protocol.UserKind: factory}, nil, nil)
 		require.NoError(t, err)
 		defer closeHost(t, h)
 		started(h, 0, users)
@@ -171,13 +172,13 @@ func TestH10_ALocatorThatHangsDelaysNobody(t *testing.T) {
 				h.Send(user(id), do(ask))
 				time.Sleep(pace)
 			}
-			time.Sleep(cfg.LocateTimeout)
+			time.Sleep(builtin.Default().LocateTimeout)
 			all := heard()
 			require.Len(t, all, users)
 			for id, found := range all {
 				require.Equal(t, []presence.UserID{presence.UserID((id + 1) % users)}, found.Online)
 				require.True(t, found.Partial)
-				require.LessOrEqual(t, found.after, cfg.LocateTimeout)
+				require.LessOrEqual(t, found.after, builtin.Default().LocateTimeout)
 			}
 			if pace == 0 {
 				require.EqualValues(t, cfg.LoadWorkers, calls.Load(), "the time of the others was over at their turn")
@@ -203,19 +204,19 @@ func TestH10_LocatorSaysWhere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var l listeners
 		ports := &fakePorts{}
-		there := &locator{do: func() *actors.Located {
-			return &actors.Located{Online: []presence.UserID{7, 8, 5}, Nodes: []mesh.Node{3, 4, 200}}
+		there := &locator{do: func() *protocol.Located {
+			return &protocol.Located{Online: []presence.UserID{7, 8, 5}, Nodes: []mesh.Node{3, 4, 200}}
 		}}
-		h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Locator: there}, l.factories(), nil, nil)
+		h, err := openKinds(testConfig(), serving(builtin.Ports{Clients: ports, Loader: ports, Locator: there}), l.factories(), nil, nil)
 		require.NoError(t, err)
 		defer closeHost(t, h)
 		h.Start(user(8), nothing())
 		synctest.Wait()
 		asked := []presence.UserID{5, 8, 6, 7}
-		h.Start(user(1), do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { out.Locate(asked) }))
-		require.Equal(t, []actors.Message{&actors.Located{
+		h.Start(user(1), do(func(_ *toyCore, _ time.Time, out *actors.Outbox) { protocol.Locate(out, asked) }))
+		require.Equal(t, []actors.Message{&protocol.Located{
 			Asked: asked, Online: []presence.UserID{5, 8, 7}, Nodes: []mesh.Node{200, 0, 3},
-		}}, l.heard(actors.UserKind))
+		}}, l.heard(protocol.UserKind))
 	})
 }
 
@@ -227,21 +228,21 @@ func TestH10_AnOverloadedLocatorStillAnswersAtItsRate(t *testing.T) {
 		cfg.LoadWorkers = 1
 		var answered atomic.Int64
 		var hanging atomic.Bool
-		beyond := locatorFunc(func(ctx context.Context) *actors.Located {
+		beyond := locatorFunc(func(ctx context.Context) *protocol.Located {
 			if hanging.Load() {
 				<-ctx.Done()
 			}
 			select {
 			case <-ctx.Done():
-				return &actors.Located{Partial: true}
+				return &protocol.Located{Partial: true}
 			case <-time.After(takes):
 				answered.Add(1)
-				return &actors.Located{}
+				return &protocol.Located{}
 			}
 		})
 		var l listeners
 		ports := &fakePorts{}
-		h, err := openKinds(cfg, Ports{Clients: ports, Loader: ports, Locator: beyond}, l.factories(), nil, nil)
+		h, err := openKinds(cfg, serving(builtin.Ports{Clients: ports, Loader: ports, Locator: beyond}), l.factories(), nil, nil)
 		require.NoError(t, err)
 		defer closeHost(t, h)
 		ask := func() {
@@ -252,10 +253,10 @@ func TestH10_AnOverloadedLocatorStillAnswersAtItsRate(t *testing.T) {
 		}
 		ask()
 		require.InDelta(t, asked/2, answered.Load(), 5)
-		require.Greater(t, h.QueuedLogins(), 40)
+		require.Greater(t, h.server().QueuedLogins(), 40)
 
 		hanging.Store(true)
 		ask()
-		require.Zero(t, h.QueuedLogins(), "logins must not wait for a Locator that hangs")
+		require.Zero(t, h.server().QueuedLogins(), "logins must not wait for a Locator that hangs")
 	})
 }

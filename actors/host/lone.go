@@ -8,12 +8,13 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/port"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
-// lone is an actor with a mailbox of its own, such as a room or a cell. All but
-// box belongs to its turn.
+// lone is an actor with a mailbox of its own. All but box belongs to its turn.
 type lone struct {
-	origin
+	port.Origin
 	h     *Host
 	core  actors.Core // nil until the first message
 	alarm uint32      // its place among the alarms, plus one; 0 = none yet
@@ -66,7 +67,7 @@ func (o *lone) turn(work *chunk) {
 	}
 	work.free()
 	o.box.baton.effort = int32(handled)
-	o.h.metrics.take(&out.Counts)
+	o.h.collect(&out.Counts)
 	if cap(out.Effects) <= keepEffects {
 		outboxes.Put(out)
 	}
@@ -91,7 +92,7 @@ func (o *lone) deliver(now time.Time, d delivery, out *actors.Outbox) {
 		return
 	case c.alarm != 0 && c.alarm != o.set: // replaced while its Tick was on its way
 		return
-	case c.incarnation != 0 && c.incarnation != o.incarnation:
+	case c.incarnation != 0 && c.incarnation != o.Incarnation:
 		o.h.dropControl(o.Address, c, staleFor)
 		return
 	case c.system && o.h.intercept(o.Address, c.Message):
@@ -160,7 +161,7 @@ func (o *lone) run(core actors.Core, now time.Time, m actors.Message, out *actor
 }
 
 // remoteBatch collects what a Step sends to other nodes, so that a message for many actors stays one item.
-type remoteBatch []actors.Delivery
+type remoteBatch []transit.Delivery
 
 func (r *remoteBatch) flush(h *Host) {
 	if all := *r; len(all) > 0 {
@@ -186,10 +187,10 @@ func (o *lone) apply(now time.Time, out *actors.Outbox, remote *remoteBatch) (en
 				to = o.extension().place(to, e.To)
 			}
 			if e.Tracked {
-				m = track(o.origin, e)
+				m = track(o.Origin, e)
 			}
 			switch {
-			case start && !o.h.builtin[o.Kind] && watches.has(out.Effects[k:]):
+			case start && !o.h.traits[o.Kind].Plain && watches.has(out.Effects[k:]):
 				remote.flush(o.h)
 				watches.start(o.h, direct{o.h}, o.Address, to, m, out.Effects[k:])
 			case to.Node == 0:
@@ -198,7 +199,7 @@ func (o *lone) apply(now time.Time, out *actors.Outbox, remote *remoteBatch) (en
 				if *remote == nil {
 					*remote = make(remoteBatch, 0, len(out.Effects)-k)
 				}
-				*remote = append(*remote, actors.Delivery{To: to, Message: m, Start: start})
+				*remote = append(*remote, transit.Delivery{To: to, Message: m, Start: start})
 			}
 		case actors.Reply:
 			if d, ok := o.h.reply(out, e); ok {
@@ -216,7 +217,7 @@ func (o *lone) apply(now time.Time, out *actors.Outbox, remote *remoteBatch) (en
 			return true, actors.Stopped
 		default:
 			if e.Kind != actors.Call || !o.h.extends(o.Kind, e.Value) {
-				o.h.apply(o.origin, e)
+				o.h.apply(o.Origin, e)
 				continue
 			}
 			remote.flush(o.h) // a request must not overtake these
@@ -320,13 +321,13 @@ func (l *lones) findOrAdd(a actors.Address) (o *lone, added bool) {
 
 func (l *lones) addLocked(s *loneStripe, a actors.Address) *lone {
 	// Close finishes an application's queued work, which may start actors.
-	if l.h.quitting.Load() || l.h.builtin[a.Kind] && l.h.closing.Load() {
+	if l.h.quitting.Load() || l.h.traits[a.Kind].EndsAtClose && l.h.closing.Load() {
 		return nil
 	}
 	if s.last++; s.last == 0 {
 		s.last = 1
 	}
-	o := &lone{h: l.h, origin: origin{a, s.last}}
+	o := &lone{h: l.h, Origin: port.Origin{Address: a, Incarnation: s.last}}
 	k := l.h.kinds[a.Kind]
 	o.box.tally, o.box.lean = &k.tally, true
 	o.box.limit, o.box.low = k.Mailbox, k.Mailbox/4

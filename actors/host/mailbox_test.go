@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 )
 
 // invoker stands in for protoactor's side of a mailbox.
@@ -118,7 +119,7 @@ func TestH1_MailboxIsStartGated(t *testing.T) {
 func TestH1_SpawnStorm(t *testing.T) {
 	var handled atomic.Int64
 	factory := scripted(func(*toyCore, time.Time, actors.Message, *actors.Outbox) { handled.Add(1) })
-	h := newHostFor(t, testConfig(), map[actors.Kind]Factory{toyKind: factory, actors.UserKind: factory})
+	h := newHostFor(t, testConfig(), map[actors.Kind]Factory{toyKind: factory, protocol.UserKind: factory})
 	const names, senders = 2_000, 4
 	var all sync.WaitGroup
 	for range senders {
@@ -134,7 +135,7 @@ func TestH1_SpawnStorm(t *testing.T) {
 	require.NoError(t, h.Quiesce(t.Context()))
 	require.EqualValues(t, 3*names*senders, handled.Load())
 	require.Equal(t, names, h.Count(toyKind))
-	require.Equal(t, names, h.Users())
+	require.Equal(t, names, h.Count(protocol.UserKind))
 	closeHost(t, h)
 }
 
@@ -158,7 +159,7 @@ func TestH7_MailboxSuspends(t *testing.T) {
 func TestH11_QueuesGiveMemoryBack(t *testing.T) {
 	cfg := testConfig()
 	cfg.Mailbox = 1 << 20
-	h := newHostFor(t, cfg, map[actors.Kind]Factory{actors.UserKind: scripted(nil), toyKind: scripted(nil)})
+	h := newHostFor(t, cfg, map[actors.Kind]Factory{protocol.UserKind: scripted(nil), toyKind: scripted(nil)})
 	defer closeHost(t, h)
 	before := heap()
 	gate, release := context.WithCancel(t.Context())
@@ -180,7 +181,7 @@ func TestH11_QueuesGiveMemoryBack(t *testing.T) {
 func TestH11_BytesPerUser(t *testing.T) {
 	const users = 100_000
 	type small struct{ toyCore }
-	h := newHostFor(t, testConfig(), map[actors.Kind]Factory{actors.UserKind: func(uint64, time.Time) actors.Core {
+	h := newHostFor(t, testConfig(), map[actors.Kind]Factory{protocol.UserKind: func(uint64, time.Time) actors.Core {
 		return &small{toyCore{step: func(now time.Time, _ actors.Message, out *actors.Outbox) {
 			out.Timer(now.Add(time.Hour))
 		}}}

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 )
 
@@ -38,28 +39,28 @@ func (e edges) remove(local, other actors.Address, ref uint64) bool {
 	return true
 }
 
-// watch is an actors.Watch on the node of its target.
+// watch is an transit.Watch on the node of its target.
 type watch struct {
-	*actors.Watch
+	*transit.Watch
 	target actors.Address
 }
 
 // signal addresses a Watch, a Down or a life.Signal. Locally it travels as a system message.
-func signal(to actors.Address, m actors.Message) actors.Delivery {
+func signal(to actors.Address, m actors.Message) transit.Delivery {
 	if to.Node == 0 {
-		if w, ok := m.(*actors.Watch); ok {
+		if w, ok := m.(*transit.Watch); ok {
 			m = &watch{w, to}
 		}
 		m = &control{Message: m, system: true}
 	}
-	return actors.Delivery{To: to, Message: m}
+	return transit.Delivery{To: to, Message: m}
 }
 
-func down(watcher, target actors.Address, ref uint64, why actors.ExitReason) actors.Delivery {
+func down(watcher, target actors.Address, ref uint64, why actors.ExitReason) transit.Delivery {
 	return signal(watcher, &actors.Down{Actor: target, Reason: why, Ref: ref})
 }
 
-func (h *Host) sendSignals(all ...actors.Delivery) {
+func (h *Host) sendSignals(all ...transit.Delivery) {
 	for _, d := range all {
 		h.send(d.To, delivery{d.To.ID, d.Message}, false)
 	}
@@ -69,14 +70,14 @@ func (h *Host) sendSignals(all ...actors.Delivery) {
 const placedRef = 1
 
 // monitor applies a Monitor or a Demonitor, and returns the signal to send, if any.
-func (h *Host) monitor(watcher actors.Address, e *actors.Effect) (d actors.Delivery, ok bool) {
+func (h *Host) monitor(watcher actors.Address, e *actors.Effect) (d transit.Delivery, ok bool) {
 	if e.Kind == actors.Demonitor {
 		m := &h.monitors
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		target := h.targetLocked(watcher, e.To)
 		ref := m.targets[watcher][target]
-		return signal(target, &actors.Watch{Watcher: watcher, Ref: ref, Cancel: true}), m.targets.remove(watcher, target, ref)
+		return signal(target, &transit.Watch{Watcher: watcher, Ref: ref, Cancel: true}), m.targets.remove(watcher, target, ref)
 	}
 	switch target, watch, failed := h.beginMonitor(watcher, e.To); {
 	case failed != nil:
@@ -89,7 +90,7 @@ func (h *Host) monitor(watcher actors.Address, e *actors.Effect) (d actors.Deliv
 
 // beginMonitor records a monitor. watch is nil if it exists already, and failed is its Down if
 // the target cannot be reached.
-func (h *Host) beginMonitor(watcher, given actors.Address) (target actors.Address, watch *actors.Watch, failed *actors.Down) {
+func (h *Host) beginMonitor(watcher, given actors.Address) (target actors.Address, watch *transit.Watch, failed *actors.Down) {
 	m := &h.monitors
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -98,7 +99,7 @@ func (h *Host) beginMonitor(watcher, given actors.Address) (target actors.Addres
 		return target, nil, nil
 	}
 	m.lastRef += 2
-	watch = &actors.Watch{Watcher: watcher, Ref: m.lastRef}
+	watch = &transit.Watch{Watcher: watcher, Ref: m.lastRef}
 	if target != given {
 		watch.Ref |= placedRef
 	}
@@ -164,14 +165,14 @@ func (m *monitors) consume(watcher actors.Address, d *actors.Down) bool {
 }
 
 // exited removes an actor, and returns the signals for its watchers and its targets.
-func (m *monitors) exited(who actors.Address, why actors.ExitReason, moved bool) (signals []actors.Delivery) {
+func (m *monitors) exited(who actors.Address, why actors.ExitReason, moved bool) (signals []transit.Delivery) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for watcher, ref := range m.watchers[who] {
 		signals = append(signals, signal(watcher, &actors.Down{Actor: who, Reason: why, Moved: moved, Ref: ref}))
 	}
 	for target, ref := range m.targets[who] {
-		signals = append(signals, signal(target, &actors.Watch{Watcher: who, Ref: ref, Cancel: true}))
+		signals = append(signals, signal(target, &transit.Watch{Watcher: who, Ref: ref, Cancel: true}))
 	}
 	delete(m.watchers, who)
 	delete(m.targets, who)
@@ -196,7 +197,7 @@ func (h *Host) LinkLost(node mesh.Node) {
 }
 
 // sever ends the monitors that involve a dead node, or the node lost unless that is 0.
-func (m *monitors) sever(lost mesh.Node) (signals []actors.Delivery) {
+func (m *monitors) sever(lost mesh.Node) (signals []transit.Delivery) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	cut := func(a actors.Address) bool { return a.Node != 0 && a.Node == lost || m.dead(a.Node) }

@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 )
 
@@ -15,14 +17,14 @@ import (
 // replaces the nodes in a message with the sender's.
 type wire struct{ to *toys }
 
-func (w *wire) Send(all []actors.Delivery) {
+func (w *wire) Send(all []transit.Delivery) {
 	for _, d := range all {
 		switch m := d.Message.(type) {
-		case *actors.Watch:
+		case *transit.Watch:
 			m.Watcher.Node = 1
 		case *actors.Down:
 			m.Actor.Node = 1
-		case *actors.Question:
+		case *transit.Question:
 			m.Node = 1
 		}
 		d.To.Node = 0
@@ -73,7 +75,7 @@ func TestH21_OneDownWithTheReason(t *testing.T) {
 
 			then(func(out *actors.Outbox) {
 				out.Send(target, effects(func(out *actors.Outbox) {
-					out.Send(actors.Address{Kind: toyKind, ID: watcher.ID, Node: target.Node}, &actors.Greet{})
+					out.Send(actors.Address{Kind: toyKind, ID: watcher.ID, Node: target.Node}, &protocol.Greet{})
 					out.Stop()
 				}))
 			})

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 )
 
 // numbered is the n-th message of one sender to one receiver.
@@ -79,7 +80,7 @@ func TestH4_FIFO(t *testing.T) {
 		cfg := testConfig()
 		cfg.Shards = rapid.IntRange(1, 5).Draw(rt, "shards")
 		h := newHostFor(t, cfg, map[actors.Kind]Factory{
-			actors.UserKind: c.factory(t, actors.UserKind), toyKind: c.factory(t, toyKind),
+			protocol.UserKind: c.factory(t, protocol.UserKind), toyKind: c.factory(t, toyKind),
 		})
 		defer closeHost(t, h)
 		address := rapid.Custom(func(rt *rapid.T) actors.Address {
@@ -183,7 +184,7 @@ func TestH3_StormOfStartsAndStops(t *testing.T) {
 	}
 	cfg := testConfig()
 	cfg.Tick = time.Millisecond
-	h := newHostFor(t, cfg, map[actors.Kind]Factory{actors.UserKind: factory, toyKind: factory})
+	h := newHostFor(t, cfg, map[actors.Kind]Factory{protocol.UserKind: factory, toyKind: factory})
 	var all sync.WaitGroup
 	for sender := range uint64(senders) {
 		all.Go(func() {
@@ -206,7 +207,7 @@ func TestH3_StormOfStartsAndStops(t *testing.T) {
 	require.Equal(t, senders*each, int(handled.Load())+h.droppedFor(noActor), "H1: handled or counted")
 	require.Positive(t, stops.Load())
 	closeHost(t, h)
-	require.Zero(t, h.Users()+h.Count(toyKind))
+	require.Zero(t, h.Count(protocol.UserKind)+h.Count(toyKind))
 	require.Zero(t, h.timers())
 }
 
@@ -216,7 +217,7 @@ func TestH16_QuiesceAfterChains(t *testing.T) {
 	var left atomic.Int64
 	hop := func(id uint64, _ time.Time) actors.Core {
 		return &toyCore{id: id, step: func(_ time.Time, m actors.Message, out *actors.Outbox) {
-			if _, ok := m.(*actors.FriendsLoaded); ok {
+			if _, ok := m.(*protocol.FriendsLoaded); ok {
 				left.Add(-1)
 				return
 			}
@@ -226,7 +227,7 @@ func TestH16_QuiesceAfterChains(t *testing.T) {
 			}
 			left.Add(-1)
 			if n.n == 0 {
-				out.LoadFriends()
+				protocol.LoadFriends(out)
 				return
 			}
 			to := user((n.from + n.n*7) % 20)
@@ -236,7 +237,7 @@ func TestH16_QuiesceAfterChains(t *testing.T) {
 			out.Send(to, &numbered{from: n.from, n: n.n - 1})
 		}}
 	}
-	h := newHostFor(t, testConfig(), map[actors.Kind]Factory{actors.UserKind: hop, toyKind: hop})
+	h := newHostFor(t, testConfig(), map[actors.Kind]Factory{protocol.UserKind: hop, toyKind: hop})
 	defer closeHost(t, h)
 	for id := range uint64(20) {
 		h.Start(user(id), resync)
@@ -265,7 +266,7 @@ func TestH16_LongLocalChain(t *testing.T) {
 		})
 		cfg := testConfig()
 		cfg.Shards = 1
-		h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{actors.UserKind: factory})
+		h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{protocol.UserKind: factory})
 		h.Start(user(1), nothing())
 		h.Start(user(2), nothing())
 		h.Send(user(1), &numbered{n: 3*localPerTurn - 1})
@@ -279,7 +280,7 @@ func TestH4_LongLocalChain(t *testing.T) {
 	var ended atomic.Bool
 	var others atomic.Int64
 	factory := scripted(func(c *toyCore, _ time.Time, m actors.Message, out *actors.Outbox) {
-		if _, ok := m.(*actors.Resync); ok {
+		if _, ok := m.(*protocol.Resync); ok {
 			others.Add(1)
 			return
 		}
@@ -289,7 +290,7 @@ func TestH4_LongLocalChain(t *testing.T) {
 	})
 	cfg := testConfig()
 	cfg.Shards = 1
-	h := newHostFor(t, cfg, map[actors.Kind]Factory{actors.UserKind: factory})
+	h := newHostFor(t, cfg, map[actors.Kind]Factory{protocol.UserKind: factory})
 	defer closeHost(t, h)
 	h.Start(user(1), nothing())
 	h.Start(user(2), nothing())

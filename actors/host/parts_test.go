@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 )
 
 func TestConfig(t *testing.T) {
@@ -19,14 +20,12 @@ func TestConfig(t *testing.T) {
 	require.NoError(t, good.Validate())
 	bad := Config{Shards: -1, Tick: time.Microsecond}
 	err := bad.Validate()
-	for _, fault := range []string{"shards", "high_water", "mailbox", "load_workers", "load_queue", "asks", "admit_wait", "load_timeout", "locate_timeout", "commands", "command_queue", "command_timeout", "tick"} {
+	for _, fault := range []string{"shards", "high_water", "mailbox", "load_workers", "load_queue", "asks", "admit_wait", "load_timeout", "tick"} {
 		require.ErrorContains(t, err, fault)
 	}
 	_, err = Open(bad, Ports{}, nil, nil, nil)
 	require.ErrorContains(t, err, "high_water")
-	_, err = Open(Default(), Ports{}, []Spec{{Kind: actors.UserKind, Placement: Sharded, New: func(uint64, time.Time) actors.Core { return nil }}}, nil, nil)
-	require.ErrorContains(t, err, "Loader")
-	h := newHost(t, Default(), &fakePorts{}, nil)
+	h := newHost(t, Default(), &fakePorts{}, map[actors.Kind]Factory{protocol.UserKind: scripted(nil)})
 	require.Len(t, h.shards, runtime.GOMAXPROCS(0))
 }
 
@@ -181,7 +180,7 @@ func TestH6_NeverEarlyOnceAndNotLate(t *testing.T) {
 			})
 			cfg := testConfig()
 			cfg.Tick = grain
-			h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{actors.UserKind: factory, toyKind: factory})
+			h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{protocol.UserKind: factory, toyKind: factory})
 			for id, in := range times {
 				to := user(uint64(id))
 				if id%2 == 1 {
@@ -229,7 +228,7 @@ func TestH6_TimerStorm(t *testing.T) {
 	}
 	cfg := testConfig()
 	cfg.Tick = time.Millisecond
-	h := newHostFor(t, cfg, map[actors.Kind]Factory{actors.UserKind: factory, toyKind: factory})
+	h := newHostFor(t, cfg, map[actors.Kind]Factory{protocol.UserKind: factory, toyKind: factory})
 	defer closeHost(t, h)
 	for id := range uint64(10) {
 		go func() {
@@ -251,7 +250,7 @@ func TestH6_TimerStorm(t *testing.T) {
 func TestH6_SetWhileThePulseIsAwake(t *testing.T) {
 	woken := make(chan bool, 1)
 	h := newHost(t, testConfig(), &fakePorts{}, map[actors.Kind]Factory{
-		actors.UserKind: scripted(func(*toyCore, time.Time, actors.Message, *actors.Outbox) { woken <- true }),
+		protocol.UserKind: scripted(func(*toyCore, time.Time, actors.Message, *actors.Outbox) { woken <- true }),
 	})
 	h.Start(user(1), nothing())
 	require.NoError(t, h.Quiesce(t.Context()))
@@ -275,7 +274,7 @@ func TestWake(t *testing.T) {
 	cfg.Now = func() time.Time { return start.Add(time.Duration(offset.Load())) }
 	woken := make(chan time.Time, 1)
 	h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{
-		actors.UserKind: scripted(func(_ *toyCore, now time.Time, _ actors.Message, _ *actors.Outbox) { woken <- now }),
+		protocol.UserKind: scripted(func(_ *toyCore, now time.Time, _ actors.Message, _ *actors.Outbox) { woken <- now }),
 	})
 	h.Start(user(1), do(func(_ *toyCore, now time.Time, out *actors.Outbox) { out.Timer(now.Add(time.Hour)) }))
 	require.NoError(t, h.Quiesce(t.Context()))

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/port"
 )
 
 // pool runs all I/O that may block. Each service has a lane of its own, so a slow one delays
@@ -18,9 +18,9 @@ type pool struct {
 	workers sync.WaitGroup
 
 	mu    sync.Mutex
-	lanes map[laneKey]*lane // at most one per service and kind
-	// The requests of built-in actors end when the host begins to close; an application's finish.
-	builtin, app clients
+	lanes map[port.Lane]*lane // at most one per service and kind
+	// The requests of the Server's actors end when the host begins to close; an application's finish.
+	server, app clients
 }
 
 // clients is the state that the lanes of some actors share.
@@ -30,35 +30,16 @@ type clients struct {
 	closed  bool // guarded by pool.mu
 }
 
-func (p *pool) clientsOf(of *limits) *clients {
+func (p *pool) clientsOf(of *port.Limits) *clients {
 	if of == &p.h.calls {
 		return &p.app
 	}
-	return &p.builtin
-}
-
-// limits are those of each lane of a class of services.
-type limits struct {
-	name           string // in logs
-	workers, queue int
-	timeout        time.Duration // of a job, from its start
-}
-
-type laneKey struct {
-	*limits
-	service any
+	return &p.server
 }
 
 type lane struct {
 	busy    int
-	waiting []job // in order
-}
-
-// job is one request. Its answer goes to the incarnation that made it.
-type job struct {
-	from origin
-	run  func(context.Context) actors.Message // nil, or a panic, fails with errNoAnswer
-	fail func(error) actors.Message
+	waiting []port.Job // in order
 }
 
 var (
@@ -67,27 +48,27 @@ var (
 )
 
 func newPool(h *Host) *pool {
-	p := &pool{h: h, lanes: map[laneKey]*lane{}}
-	p.builtin.context, p.builtin.cancel = context.WithCancel(context.Background())
+	p := &pool{h: h, lanes: map[port.Lane]*lane{}}
+	p.server.context, p.server.cancel = context.WithCancel(context.Background())
 	p.app.context, p.app.cancel = context.WithCancel(context.Background())
 	return p
 }
 
 // submit runs j now or in its turn, or answers at once that the lane is full and returns
 // false. Once the host takes no more, j gets no answer.
-func (p *pool) submit(key laneKey, j job) bool {
+func (p *pool) submit(key port.Lane, j port.Job) bool {
 	p.tally.posted.Add(1)
 	err := p.enter(key, j)
 	if errors.Is(err, ErrClosed) {
 		p.refuse(key, j)
 	} else if err != nil {
-		p.finish(j, j.fail(err))
+		p.finish(j, j.Fail(err))
 		return false
 	}
 	return true
 }
 
-func (p *pool) enter(key laneKey, j job) error {
+func (p *pool) enter(key port.Lane, j port.Job) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	l := p.lanes[key]
@@ -96,16 +77,16 @@ func (p *pool) enter(key laneKey, j job) error {
 		p.lanes[key] = l
 	}
 	switch {
-	case p.clientsOf(key.limits).closed || key.limits == &p.h.calls && p.h.muted.Load():
+	case p.clientsOf(key.Limits).closed || key.Limits == &p.h.calls && p.h.muted.Load():
 		return ErrClosed
-	case l.busy < key.workers:
+	case l.busy < key.Limits.Workers:
 		l.busy++
 		p.workers.Go(func() {
 			for ok := true; ok; j, ok = p.next(l) {
-				p.finish(j, p.run(key.limits, j))
+				p.finish(j, p.run(key.Limits, j))
 			}
 		})
-	case len(l.waiting) < key.queue:
+	case len(l.waiting) < key.Limits.Queue:
 		l.waiting = append(l.waiting, j)
 	default:
 		return errQueueFull
@@ -114,47 +95,47 @@ func (p *pool) enter(key laneKey, j job) error {
 }
 
 // next returns the oldest waiting job, or releases the worker's place.
-func (p *pool) next(l *lane) (j job, ok bool) {
+func (p *pool) next(l *lane) (j port.Job, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(l.waiting) == 0 {
 		l.busy--
 		l.waiting = nil
-		return job{}, false
+		return port.Job{}, false
 	}
-	j, l.waiting[0] = l.waiting[0], job{}
+	j, l.waiting[0] = l.waiting[0], port.Job{}
 	l.waiting = l.waiting[1:]
 	return j, true
 }
 
-func (p *pool) run(of *limits, j job) (answer actors.Message) {
+func (p *pool) run(of *port.Limits, j port.Job) (answer actors.Message) {
 	defer func() {
 		if v := recover(); v != nil {
-			p.h.faults.report(v, of.name, j.from.Address)
+			p.h.faults.report(v, of.Name, j.From.Address)
 		}
 		if answer == nil {
-			answer = j.fail(errNoAnswer)
+			answer = j.Fail(errNoAnswer)
 		}
 	}()
-	ctx, cancel := context.WithTimeout(p.clientsOf(of).context, of.timeout)
+	ctx, cancel := context.WithTimeout(p.clientsOf(of).context, of.Timeout)
 	defer cancel()
-	return j.run(ctx)
+	return j.Run(ctx)
 }
 
 // finish posts the answer before the job counts as done, see tally.
-func (p *pool) finish(j job, answer actors.Message) {
-	p.h.answer(j.from, answer)
+func (p *pool) finish(j port.Job, answer actors.Message) {
+	p.h.answer(j.From, answer)
 	p.tally.done.Add(1)
 	p.h.idle.signal()
 }
 
 // refuse counts a job that comes too late, and logs it if it is an application's.
-func (p *pool) refuse(key laneKey, j job) {
-	if key.limits != &p.h.calls {
+func (p *pool) refuse(key port.Lane, j port.Job) {
+	if key.Limits != &p.h.calls {
 		p.forget(1)
 		return
 	}
-	p.h.lose(j.from.Kind, j.fail(ErrClosed).(*actors.Result).Request, afterStop)
+	p.h.lose(j.From.Kind, j.Fail(ErrClosed).(*actors.Result).Request, afterStop)
 	p.tally.done.Add(1)
 	p.h.idle.signal()
 }
@@ -173,7 +154,7 @@ func (p *pool) stop(c *clients) (unfinished int) {
 	c.closed = true
 	dropped := 0
 	for key, l := range p.lanes {
-		if p.clientsOf(key.limits) == c {
+		if p.clientsOf(key.Limits) == c {
 			dropped, unfinished = dropped+len(l.waiting), unfinished+len(l.waiting)+l.busy
 			l.waiting = nil
 		}
@@ -185,11 +166,11 @@ func (p *pool) stop(c *clients) (unfinished int) {
 }
 
 // count returns the running and the waiting jobs of a class of services.
-func (p *pool) count(of *limits) (busy, waiting int) {
+func (p *pool) count(of *port.Limits) (busy, waiting int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for key, l := range p.lanes {
-		if key.limits == of {
+		if key.Limits == of {
 			busy += l.busy
 			waiting += len(l.waiting)
 		}

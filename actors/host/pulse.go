@@ -103,7 +103,7 @@ func (p *pulse) close() {
 // alarms are the timers of the actors outside the shards, and of all extensions.
 type alarms struct {
 	mu    sync.Mutex
-	wheel Wheel
+	wheel timingWheel
 	owner []alarm
 	free  []uint32
 }

@@ -9,17 +9,19 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
 )
 
 // releasingCore stops on a Tick, and panics on everything else but a Resync.
 type releasingCore struct {
-	shared   *actors.Shared
+	shared   *scratch.Shared
 	released *atomic.Int32
 }
 
 func (c *releasingCore) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
 	switch m.(type) {
-	case *actors.Resync:
+	case *protocol.Resync:
 		c.shared = out.Shared
 	case *actors.Tick:
 		out.Stop()

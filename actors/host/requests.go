@@ -5,6 +5,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/port"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 // attempt is a question whose asker is an actor of this node. Its parts share one allocation.
@@ -27,9 +29,9 @@ func (x *extension) newAttempt(request *life.Attempt) *attempt {
 }
 
 // answered returns the delivery that takes the outcome to the asker.
-func (a *attempt) answered(r reply) actors.Delivery {
+func (a *attempt) answered(r reply) transit.Delivery {
 	a.answer = control{Message: a.request, system: true}
-	return actors.Delivery{To: a.request.Answer(r.answer, r.err), Message: &a.answer}
+	return transit.Delivery{To: a.request.Answer(r.answer, r.err), Message: &a.answer}
 }
 
 // Ask implements life.Transport.
@@ -85,12 +87,12 @@ func (x *extension) receiver(a *attempt) (to actors.Address, m actors.Message, e
 	return to, m, h.checkReceiver(to, true)
 }
 
-func isDurable(p Placer) bool {
+func isDurable(p port.Placer) bool {
 	d, ok := p.(life.Durable)
 	return ok && d.Durable()
 }
 
-func isDirectory(p Placer) bool {
+func isDirectory(p port.Placer) bool {
 	_, ok := p.(life.Directory)
 	return ok
 }
@@ -107,8 +109,8 @@ func (h *Host) look(in life.Directory, name actors.Name, a *attempt) {
 // checkReceiver returns why a request cannot be sent to an address, or nil.
 func (h *Host) checkReceiver(to actors.Address, named bool) error {
 	switch {
-	case h.builtin[to.Kind]: // their answers contain positions to which no share has been applied
-		return fmt.Errorf("a request cannot be sent to the built-in kind %v", to.Kind)
+	case h.traits[to.Kind].Private:
+		return fmt.Errorf("a request cannot be sent to the built-in kind %s", h.kindName(to.Kind))
 	case h.kinds[to.Kind].broadcasts(to.ID), to.Node != 0 && h.ports.Remote == nil:
 		return ErrNoActor
 	case to.Node == 0 || !h.monitors.unreachable(to.Node):
@@ -122,7 +124,7 @@ func (h *Host) checkReceiver(to actors.Address, named bool) error {
 // Withdraw implements life.Transport.
 func (x *extension) Withdraw(request *life.Attempt) {
 	if q := x.h.asks.withdraw(request.Ask); q != nil && q.at.Node != 0 {
-		x.sender.send(q.at, &actors.Question{Ask: request.Ask}, false)
+		x.sender.send(q.at, &transit.Question{Ask: request.Ask}, false)
 	}
 }
 
@@ -133,15 +135,15 @@ func asking(ask actors.Ask, m actors.Message) control {
 }
 
 // questionOf returns the message that puts a question to an actor on another node.
-func questionOf(ask actors.Ask, m actors.Message) *actors.Question {
+func questionOf(ask actors.Ask, m actors.Message) *transit.Question {
 	if k, ok := m.(*life.Keyed); ok {
-		return &actors.Question{Ask: ask, Key: k.Key, Message: k.Message}
+		return &transit.Question{Ask: ask, Key: k.Key, Message: k.Message}
 	}
-	return &actors.Question{Ask: ask, Message: m}
+	return &transit.Question{Ask: ask, Message: m}
 }
 
 // reply applies a Reply. If an actor has asked, the caller must send the returned delivery.
-func (h *Host) reply(out *actors.Outbox, e *actors.Effect) (_ actors.Delivery, ok bool) {
+func (h *Host) reply(out *actors.Outbox, e *actors.Effect) (_ transit.Delivery, ok bool) {
 	if e.Ask == out.Asker {
 		out.Asker = 0 // answered within its Step, so asks.handed need not record it
 	}
@@ -151,7 +153,7 @@ func (h *Host) reply(out *actors.Outbox, e *actors.Effect) (_ actors.Delivery, o
 	}
 	switch q := h.asks.withdraw(e.Ask); {
 	case q == nil:
-		if !h.builtin[out.Self.Kind] && h.asks.foreign(e.Ask) {
+		if !h.traits[out.Self.Kind].Fleeting && h.asks.foreign(e.Ask) {
 			h.lose(out.Self.Kind, e.Value, noQuestion)
 		}
 	case q.attempt != nil:
@@ -160,5 +162,5 @@ func (h *Host) reply(out *actors.Outbox, e *actors.Effect) (_ actors.Delivery, o
 	default:
 		h.respond(q, r)
 	}
-	return actors.Delivery{}, false
+	return transit.Delivery{}, false
 }

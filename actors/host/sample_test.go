@@ -9,13 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
 func TestSampleIsOfThoseWhoRun(t *testing.T) {
 	hosted(t, func(t *testing.T, h *Host, _ *fakePorts) {
 		sample := func(n int) []presence.UserID {
-			ids, err := h.Sample(t.Context(), n)
+			ids, err := h.server().Sample(t.Context(), n)
 			require.NoError(t, err)
 			return ids
 		}
@@ -47,7 +48,7 @@ func TestSampleIsOfThoseWhoRun(t *testing.T) {
 			}
 		}
 		synctest.Wait()
-		require.Equal(t, users/10, h.Users())
+		require.Equal(t, users/10, h.Count(protocol.UserKind))
 		left := sample(30)
 		require.NotEmpty(t, left)
 		for _, id := range left {
@@ -58,16 +59,16 @@ func TestSampleIsOfThoseWhoRun(t *testing.T) {
 
 func TestSampleEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := newHostFor(t, testConfig(), map[actors.Kind]Factory{actors.UserKind: scripted(nil)})
+		h := newHostFor(t, testConfig(), map[actors.Kind]Factory{protocol.UserKind: scripted(nil)})
 		gate, release := context.WithCancel(t.Context())
 		h.Start(user(1), do(func(*toyCore, time.Time, *actors.Outbox) { <-gate.Done() }))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		_, err := h.Sample(ctx, 5)
+		_, err := h.server().Sample(ctx, 5)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		release()
 		closeHost(t, h)
-		_, err = h.Sample(t.Context(), 5)
+		_, err = h.server().Sample(t.Context(), 5)
 		require.ErrorIs(t, err, ErrClosed)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/port"
 )
 
 // ErrNoService is the Result of a request whose type has no handler.
@@ -70,19 +71,21 @@ func (s *Services) find(request any) service {
 	return service{}
 }
 
-func (h *Host) call(from origin, request any) {
+func (h *Host) call(from port.Origin, request any) {
 	switch s := h.ports.Services.find(request); {
 	case s.cast != nil:
 		s.cast(request)
 	case s.call != nil:
-		of := &h.loads
-		if !h.builtin[from.Kind] {
-			of = &h.calls
+		lane := port.Lane{Limits: &h.calls, Service: s.request}
+		if h.traits[from.Kind].EndsAtClose {
+			lane.Limits = &h.serverCalls
 		}
-		h.submit(laneKey{of, s.request}, job{from, func(ctx context.Context) actors.Message {
+		run := func(ctx context.Context) actors.Message {
 			value, err := s.call(ctx, request)
 			return &actors.Result{Request: request, Value: value, Err: err}
-		}, func(err error) actors.Message { return &actors.Result{Request: request, Err: err} }})
+		}
+		fail := func(err error) actors.Message { return &actors.Result{Request: request, Err: err} }
+		h.submit(lane, port.Job{From: from, Run: run, Fail: fail})
 	default:
 		h.lose(from.Kind, request, noPort)
 		h.answer(from, &actors.Result{Request: request, Err: ErrNoService})
@@ -90,8 +93,8 @@ func (h *Host) call(from origin, request any) {
 }
 
 // submit passes a job to the pool, and counts it if its lane is full.
-func (h *Host) submit(key laneKey, j job) (taken bool) {
-	if taken = h.pool.submit(key, j); !taken {
+func (h *Host) submit(lane port.Lane, j port.Job) (taken bool) {
+	if taken = h.pool.submit(lane, j); !taken && !lane.Limits.OwnMetric {
 		h.metrics.refused.Inc()
 	}
 	return taken

@@ -12,6 +12,9 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/port"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 // shard is one protoactor actor that runs many Cores of one kind, as a scheduler of
@@ -23,13 +26,13 @@ type shard struct {
 	number    int // among the shards of its kind
 	place     int // among all shards
 	directory directory
-	wheel     Wheel
+	wheel     timingWheel
 	rounds    []*round
-	local     backlog           // what its Cores send to each other
-	reported  int               // length of local that box knows
-	away      []*chunk          // what they send to others, by place; nil = nothing
-	touched   []int             // places that have a chunk in away
-	beyond    []actors.Delivery // what they send to other nodes
+	local     backlog            // what its Cores send to each other
+	reported  int                // length of local that box knows
+	away      []*chunk           // what they send to others, by place; nil = nothing
+	touched   []int              // places that have a chunk in away
+	beyond    []transit.Delivery // what they send to other nodes
 	out       actors.Outbox
 	clock     stepClock
 	senders   stepClock // of the shard that holds the baton for this one
@@ -39,7 +42,7 @@ type shard struct {
 	wanted    [64]bool              // whether their Cores want another stage
 	warmers   bool                  // a Core here has been a Warmer
 	cold      bool                  // no reading ahead any more
-	lapse     time.Time             // see Fencer
+	lapse     time.Time             // see port.Fencer
 	seats     map[uint32]*shardSeat // by record, of the actors that have an extension
 
 	box     mailbox       // any goroutine
@@ -59,14 +62,14 @@ const (
 	deliveryRun   = 128
 	timersPerTurn = 1024
 	yieldDepth    = 4 * chunkSize
-	// keepEffects is how long an Outbox may stay between Steps: 0.7 MB.
+	// keepEffects is how long an Outbox may stay between Steps: 0.4 MB.
 	keepEffects = 4096
 )
 
 func newShard(h *Host, k *kind, number int) *shard {
 	s := &shard{h: h, kind: k, number: number, place: len(h.shards) + number, ended: make(chan struct{})}
 	s.out.Self.Kind, s.out.LastID = k.Kind, firstID()
-	s.out.Shared = new(actors.Shared)
+	s.out.Shared = new(scratch.Shared)
 	s.box.tally = new(tally)
 	s.box.limit, s.box.low = k.limit, k.high/2
 	s.due.Store(never)
@@ -93,7 +96,7 @@ func (s *shard) turn(c *chunk) {
 		s.clock.reset(&s.h.clock)
 	}
 	s.senders.clock = nil
-	if s.h.builtin[s.kind.Kind] { // users' Steps are short, and a reading stalls their overlapping cache misses
+	if s.kind.traits.Brief { // a reading would stall the overlapping cache misses of the Steps
 		s.clock.left = math.MaxInt
 	}
 	s.tick = s.h.clock.passed(s.clock.now)
@@ -110,7 +113,7 @@ func (s *shard) turn(c *chunk) {
 	c.free()
 	s.flushAll()
 	s.box.baton.effort = int32(handled)
-	s.h.metrics.take(&s.out.Counts)
+	s.h.collect(&s.out.Counts)
 	s.h.metrics.turns.Observe(float64(handled))
 	s.publish()
 	more := s.local.len() - s.reported
@@ -179,16 +182,15 @@ func (s *shard) wakeDue() (handled int) {
 	return handled
 }
 
-// sweepWith sends m to everyone here, spread over pace ticks.
-func (s *shard) sweepWith(m actors.Message, pace uint64) {
+// sweepWith sends m to all actors here, spread over pace ticks.
+func (s *shard) sweepWith(m actors.Message, pace uint64, grouped bool) {
 	i := slices.IndexFunc(s.rounds, func(r *round) bool { return reflect.TypeOf(r.message) == reflect.TypeOf(m) })
 	if i < 0 {
 		i = len(s.rounds)
 		s.rounds = append(s.rounds, &round{})
 	}
 	r := s.rounds[i]
-	r.message, r.last = m, s.directory.last
-	_, r.grouped = m.(*actors.Renew) // it recurs forever, and a burst of it reads no database
+	r.message, r.last, r.grouped = m, s.directory.last, grouped
 	r.begin(s.directory.used, s.tick, pace)
 }
 
@@ -267,7 +269,7 @@ func (s *shard) start(id uint64, c *control) {
 	}
 	s.running.Add(1)
 	if !s.warmers {
-		_, s.warmers = core.(Warmer)
+		_, s.warmers = core.(port.Warmer)
 	}
 	i, r := s.directory.add(id, core)
 	if birth, ok := c.Message.(*life.Birth); ok {
@@ -335,15 +337,13 @@ func (s *shard) apply(i uint32, r *record) (ends bool, why actors.ExitReason) {
 				to = s.extension(i).place(to, e.To)
 			}
 			if e.Tracked {
-				m = track(origin{s.kind.address(r.id), r.incarnation}, e)
+				m = track(s.origin(r), e)
 			}
-			if e.Kind == actors.Start && !s.h.builtin[s.kind.Kind] {
+			if e.Kind == actors.Start && !s.kind.traits.Plain {
 				watches.start(s.h, s, s.kind.address(r.id), to, m, s.out.Effects[k:])
 			} else {
 				s.send(to, m, e.Kind == actors.Start)
 			}
-		case actors.Push: // Host.apply does the same, at the cost of an origin
-			s.h.ports.Clients.Push(e.Conn, e.Change)
 		case actors.Reply:
 			if d, ok := s.h.reply(&s.out, e); ok {
 				s.send(d.To, d.Message, false)
@@ -357,8 +357,12 @@ func (s *shard) apply(i uint32, r *record) (ends bool, why actors.ExitReason) {
 		case actors.Stop:
 			return true, actors.Stopped
 		default:
+			if handle := s.h.effects[e.Kind]; handle != nil { // Host.apply does the same, at the cost of a call
+				handle(s.origin(r), e)
+				continue
+			}
 			if e.Kind != actors.Call || !s.h.extends(s.kind.Kind, e.Value) {
-				s.h.apply(origin{s.kind.address(r.id), r.incarnation}, e)
+				s.h.apply(s.origin(r), e)
 				continue
 			}
 			x := s.seat(i)
@@ -371,9 +375,13 @@ func (s *shard) apply(i uint32, r *record) (ends bool, why actors.ExitReason) {
 	return ends, leaving
 }
 
+func (s *shard) origin(r *record) port.Origin {
+	return port.Origin{Address: s.kind.address(r.id), Incarnation: r.incarnation}
+}
+
 func (s *shard) send(to actors.Address, m actors.Message, start bool) {
 	if to.Node != 0 {
-		s.beyond = append(s.beyond, actors.Delivery{To: to, Message: m, Start: start})
+		s.beyond = append(s.beyond, transit.Delivery{To: to, Message: m, Start: start})
 		return
 	}
 	m = starting(m, start)
@@ -423,7 +431,7 @@ func (s *shard) flush(b *baton, place int) {
 		return
 	}
 	c, taken := other.box.postChunk(b, c)
-	if b != nil && b.next == &other.box && !s.h.builtin[s.kind.Kind] {
+	if b != nil && b.next == &other.box && !s.kind.traits.Brief {
 		other.senders = s.clock
 	}
 	if !taken {
@@ -470,10 +478,10 @@ func (s *shard) end() {
 	s.h.dropAll(s.kind.Kind, left, afterStop)
 	s.h.drop(afterStop, s.local.len())
 	s.box.settle(len(left), -s.reported)
-	if !s.h.builtin[s.kind.Kind] {
+	if !s.kind.traits.Plain {
 		s.each(func(_ uint32, r *record) { release(r.core) })
 	}
-	s.directory, s.wheel, s.local, s.rounds, s.seats = directory{}, Wheel{}, backlog{}, nil, nil
+	s.directory, s.wheel, s.local, s.rounds, s.seats = directory{}, timingWheel{}, backlog{}, nil, nil
 	clear(s.ahead[:])
 	s.out.Shared = nil
 	s.running.Store(0)

@@ -10,6 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 )
 
@@ -23,18 +25,18 @@ func (b *beater) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	switch m := m.(type) {
 	case *actors.Begin:
 		if b.begun++; b.begun == 1 {
-			out.Do(registry.Beat{})
+			protocol.Do(out, registry.Beat{})
 		}
 	case *actors.Tick:
-		out.Do(registry.Beat{})
-	case *actors.Done:
+		protocol.Do(out, registry.Beat{})
+	case *protocol.Done:
 		if b.beats++; b.beats == 3 {
 			panic("broken")
 		}
 		out.Timer(now.Add(5 * time.Second))
-	case *actors.Inspect:
+	case *protocol.Inspect:
 		out.Reply(m.Ask, [2]int{b.begun, b.beats})
-	case *actors.Retire:
+	case *protocol.Retire:
 		out.Reply(m.Ask, true)
 		out.Stop()
 	}
@@ -43,22 +45,22 @@ func (b *beater) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 // TestSingleActors: those that a node has one of begin by Begin, have timers and
 // commands, answer, and are begun anew after a panic.
 func TestSingleActors(t *testing.T) {
-	for _, to := range []actors.Address{actors.Self, actors.Reaper} {
+	for _, to := range []actors.Address{protocol.Self, protocol.Reaper} {
 		t.Run(to.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				done := commander(func(context.Context, registry.Command) (registry.Reply, error) { return registry.Done{}, nil })
 				ports := &fakePorts{}
-				h, err := openKinds(testConfig(), Ports{Clients: ports, Loader: ports, Commander: done},
+				h, err := openKinds(testConfig(), serving(builtin.Ports{Clients: ports, Loader: ports, Commander: done}),
 					map[actors.Kind]Factory{to.Kind: func(uint64, time.Time) actors.Core { return &beater{} }}, nil, nil)
 				require.NoError(t, err)
 				defer closeHost(t, h)
 				inspect := func() any {
 					synctest.Wait()
-					got, err := h.Ask(t.Context(), to, func(a actors.Ask) actors.Message { return &actors.Inspect{Ask: a} })
+					got, err := h.Ask(t.Context(), to, func(a actors.Ask) actors.Message { return &protocol.Inspect{Ask: a} })
 					require.NoError(t, err)
 					return got
 				}
-				h.Send(to, &actors.Nudged{})
+				h.Send(to, &protocol.Nudged{})
 				synctest.Wait()
 				require.Zero(t, h.Count(to.Kind), "only Begin begins it")
 				h.Start(to, &actors.Begin{})
@@ -71,14 +73,14 @@ func TestSingleActors(t *testing.T) {
 				time.Sleep(5 * time.Second)
 				synctest.Wait()
 				require.Zero(t, h.Count(to.Kind))
-				require.InDelta(t, 1, testutil.ToFloat64(h.metrics.panics.WithLabelValues(to.Kind.String())), 0)
-				_, err = h.Ask(t.Context(), to, func(a actors.Ask) actors.Message { return &actors.Inspect{Ask: a} })
+				require.InDelta(t, 1, testutil.ToFloat64(h.metrics.panics.WithLabelValues(h.kindName(to.Kind))), 0)
+				_, err = h.Ask(t.Context(), to, func(a actors.Ask) actors.Message { return &protocol.Inspect{Ask: a} })
 				require.ErrorIs(t, err, ErrNoActor)
 				time.Sleep(time.Minute)
 				h.Start(to, &actors.Begin{})
 				require.Equal(t, [2]int{1, 1}, inspect(), "a new life knows nothing of the former")
 
-				got, err := h.Ask(t.Context(), to, func(a actors.Ask) actors.Message { return &actors.Retire{Ask: a} })
+				got, err := h.Ask(t.Context(), to, func(a actors.Ask) actors.Message { return &protocol.Retire{Ask: a} })
 				require.NoError(t, err)
 				require.Equal(t, true, got)
 				synctest.Wait()

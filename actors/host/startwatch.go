@@ -1,6 +1,9 @@
 package host
 
-import "github.com/kith-nearby/kith/actors"
+import (
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/transit"
+)
 
 // startWatches finds the actors that one Step both starts and monitors. Such an actor may end
 // before the Watch arrives, so the monitor is announced before the starting message.
@@ -41,7 +44,7 @@ func (w *startWatches) start(h *Host, via sender, from, to actors.Address, m act
 	case watch == nil: // it is monitored already
 		via.send(to, m, true)
 	default:
-		sendSignal(target, &actors.Watch{Watcher: from, Ref: watch.Ref, Starting: true, Cancel: true})
+		sendSignal(target, &transit.Watch{Watcher: from, Ref: watch.Ref, Starting: true, Cancel: true})
 		via.send(to, m, true)
 		sendSignal(target, watch)
 	}

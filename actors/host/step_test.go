@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 )
 
 // stepped is what time.Now gives after the wall clock was set by so many seconds:
@@ -51,17 +52,17 @@ func TestH6_TimersOutliveASetClock(t *testing.T) {
 					if now.Round(0).Before(due) {
 						out.Timer(due)
 					}
-				case *actors.Resync: // arm
+				case *protocol.Resync: // arm
 					due = time.UnixMilli(now.Add(50 * time.Millisecond).UnixMilli())
 					out.Timer(due)
 				}
 			}
 			return c
 		}
-		h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{actors.UserKind: factory})
+		h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{protocol.UserKind: factory})
 		arm := func() time.Time {
 			now := time.Now()
-			h.Start(user(1), &actors.Resync{})
+			h.Start(user(1), &protocol.Resync{})
 			return now
 		}
 		jump.Store(step)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 // flusher passes what it has buffered to its parent, or without one to the store.
@@ -111,7 +112,7 @@ func TestNoChildOutlivesItsParent(t *testing.T) {
 			h.Send(toyAddress(id), stop())
 		}
 		synctest.Wait()
-		require.Equal(t, []int{0, 0, 0}, []int{h.Count(toyKind), h.timers(), h.asks.pending(toyKind)})
+		require.Equal(t, []int{0, 0, 0}, []int{h.Count(toyKind), h.timers(), h.openAsks()})
 	})
 }
 
@@ -131,7 +132,7 @@ func TestAParentHasABoundOnItsChildren(t *testing.T) {
 func TestH20_AStartOfACrashLoopingActorFails(t *testing.T) {
 	policy := Policy{Restart: Transient, Backoff: time.Second, MaxRestarts: 5, Window: time.Minute, Cooldown: time.Minute}
 	withFlushers(t, policy, func(t *testing.T, h *Host, _ *atomic.Int64) {
-		start := actors.Delivery{To: toyAddress(1), Start: true, Message: do(func(*toyCore, time.Time, *actors.Outbox) { panic("boom") })}
+		start := transit.Delivery{To: toyAddress(1), Start: true, Message: do(func(*toyCore, time.Time, *actors.Outbox) { panic("boom") })}
 		for range 6 {
 			require.NoError(t, h.Post(start))
 			synctest.Wait()

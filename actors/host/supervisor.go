@@ -37,7 +37,7 @@ type Policy struct {
 
 	// Backoff delays a restart. It doubles with each failure in Window, up to MaxBackoff
 	// (0 = it stays constant). A starting message restarts the actor at once, and follows
-	// the message of Init; for the built-in kinds it replaces that message.
+	// the message of Init.
 	Backoff, MaxBackoff time.Duration
 
 	// An actor that fails more than MaxRestarts times in Window is stopped: even starting
@@ -85,7 +85,7 @@ func (s *supervisor) init(h *Host, k *kind) {
 	s.h, s.kind = h, k
 	s.state = life.Supervisor{
 		Policy: k.Policy.rules(), Init: k.Policy.Init, OnLimit: k.Policy.Escalate,
-		SendersRestore: h.builtin[k.Kind], After: s.after,
+		SendersRestore: k.traits.SendersRestore, After: s.after,
 	}
 }
 

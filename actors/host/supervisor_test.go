@@ -12,6 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 )
 
@@ -39,7 +41,9 @@ func openToys(t *testing.T, spec Spec, ports Ports) *toys {
 			h.received = append(h.received, m)
 		})
 	}
-	ports.Clients = &h.clients
+	if ports.Server == nil {
+		ports.Server = builtin.New(builtin.Default(), builtin.Ports{Clients: &h.clients})
+	}
 	var err error
 	h.Host, err = Open(testConfig(), ports, []Spec{spec}, nil, nil)
 	require.NoError(t, err)
@@ -76,7 +80,6 @@ func TestOpen_RejectsInvalidSpecs(t *testing.T) {
 		"negative":           {{New: toy, Policy: Policy{Backoff: -1}}},
 		"needs a Window":     {{New: toy, Policy: Policy{Restart: Permanent}}},
 		"already registered": {{New: toy, Name: "a"}, {New: toy, Name: "b"}},
-		"Clients and Loader": {{New: toy, Kind: actors.UserKind, Placement: Sharded}},
 	} {
 		_, err := Open(Default(), Ports{}, specs, nil, nil)
 		require.ErrorContains(t, err, want)
@@ -146,7 +149,7 @@ func TestH20_CrashLoopStopsOneActor(t *testing.T) {
 		}
 		h.after(time.Minute - 1)
 		require.InDelta(t, 3, testutil.ToFloat64(h.metrics.panics), 0)
-		h.Start(toyAddress(1), &actors.Attach{Conn: 7})
+		h.Start(toyAddress(1), &protocol.Attach{Conn: 7})
 		h.Start(toyAddress(2), resync)
 		require.Equal(t, []actors.Message{resync}, h.after(1))
 		require.Equal(t, []any{ended{7, model.Internal}}, h.clients.seen())

@@ -84,13 +84,13 @@ func (n *nursery) start(name string, who actor.Actor, box *mailbox) (*actor.PID,
 // An application's actors may be many and short-lived, so their mailboxes run without an entry in
 // protoactor's registry, which would double the cost of each.
 func (h *Host) spawnLone(o *lone) {
-	if !h.builtin[o.Kind] {
+	if !h.traits[o.Kind].Registered {
 		o.box.RegisterHandlers(unregistered{o}, &h.kinds[o.Kind].queue)
 		o.box.Start()
 		return
 	}
-	if _, err := h.nursery.start(o.String(), o, &o.box); err != nil {
-		h.log.Error("actor not started", "actor", o.String(), "err", err)
+	if _, err := h.nursery.start(h.name(o.Address), o, &o.box); err != nil {
+		h.log.Error("actor not started", "actor", h.name(o.Address), "err", err)
 		o.gone(false)
 	}
 }

@@ -3,6 +3,7 @@ package host
 import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 // A told message is a *life.Keyed for which nobody awaits an answer. Between nodes it travels as a
@@ -14,24 +15,24 @@ const (
 	serialMask actors.Ask = 1<<hopsShift - 1
 )
 
-func isTold(q *actors.Question) bool { return q.Ask&toldFlag != 0 }
+func isTold(q *transit.Question) bool { return q.Ask&toldFlag != 0 }
 
 // tellAway sends a told message to another node, and returns the failures that are known at once.
 func (h *Host) tellAway(to actors.Address, m *life.Keyed, hops uint8) error {
 	ask := toldFlag | actors.Ask(hops)<<hopsShift | h.asks.serial()&serialMask
-	return h.offerAway(actors.Delivery{To: to, Message: questionOf(ask, m)})
+	return h.offerAway(transit.Delivery{To: to, Message: questionOf(ask, m)})
 }
 
-func (h *Host) offerAway(d actors.Delivery) error {
+func (h *Host) offerAway(d transit.Delivery) error {
 	if remote, ok := h.ports.Remote.(offerer); ok {
 		return errorOf(remote.Offer(d))
 	}
-	h.sendAway([]actors.Delivery{d})
+	h.sendAway([]transit.Delivery{d})
 	return nil
 }
 
 // onTold delivers a told message from another node as a Start, so that it follows an actor that has moved.
-func (h *Host) onTold(b *baton, to actors.Address, q *actors.Question) {
+func (h *Host) onTold(b *baton, to actors.Address, q *transit.Question) {
 	if q.Message == nil { // release 0.11 withdraws each told message after sending it
 		return
 	}
@@ -40,8 +41,8 @@ func (h *Host) onTold(b *baton, to actors.Address, q *actors.Question) {
 		return
 	}
 	hops := uint8(q.Ask &^ toldFlag >> hopsShift)
-	m := &actors.Tracked{Message: &life.Keyed{Key: q.Key, Message: q.Message}, Hops: hops}
-	h.deliver(b, actors.Delivery{To: to, Message: m, Start: true})
+	m := &transit.Tracked{Message: &life.Keyed{Key: q.Key, Message: q.Message}, Hops: hops}
+	h.deliver(b, transit.Delivery{To: to, Message: m, Start: true})
 }
 
 // serial returns a number that no other question of this node has.

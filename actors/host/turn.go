@@ -1,6 +1,9 @@
 package host
 
-import "github.com/kith-nearby/kith/actors"
+import (
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/transit"
+)
 
 // Turn lets the goroutine that reads a link run an idle actor itself, which saves waking a thread.
 // It holds the first mailbox that its deliveries wake. Run or Schedule must follow, without any
@@ -15,23 +18,21 @@ type Turn struct {
 func (h *Host) NewTurn() *Turn { return &Turn{h: h} }
 
 // Deliver is Host.Deliver.
-func (t *Turn) Deliver(d actors.Delivery) {
+func (t *Turn) Deliver(d transit.Delivery) {
 	held := t.baton.next
 	if t.h.deliver(&t.baton, d); t.baton.next != held {
 		t.to = d.To
 	}
 }
 
-// MayBlock reports whether Run would call an application's Step, or wait for the Fencer.
+// MayBlock reports whether Run would call an application's Step, or wait for a port.Fencer.
 func (t *Turn) MayBlock() bool {
-	h := t.h
-	switch {
-	case t.baton.next == nil:
+	if t.baton.next == nil {
 		return false
-	case t.to.Kind == actors.UserKind && h.ports.Fencer != nil:
-		return h.ports.Fencer.Lapse().After(h.shardFor(t.to).lapse)
 	}
-	return !h.builtin[t.to.Kind] || t.to.Kind == actors.RoomKind // a room may run an application's actor
+	traits := &t.h.traits[t.to.Kind]
+	mustFence := traits.Fencer != nil && traits.Fencer.Lapse().After(t.h.shardFor(t.to).lapse)
+	return mustFence || !traits.Brief
 }
 
 // Run runs one turn of the mailbox. Other goroutines run its later turns and the mailboxes that it wakes.

@@ -8,7 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 func TestH24_ATurnRunsOrSchedulesAnIdleActor(t *testing.T) {
@@ -19,9 +21,9 @@ func TestH24_ATurnRunsOrSchedulesAnIdleActor(t *testing.T) {
 		for _, finish := range []func(*Turn){(*Turn).Run, (*Turn).Schedule} {
 			turn := h.NewTurn()
 			require.False(t, turn.MayBlock())
-			turn.Deliver(actors.Delivery{To: toyAddress(1), Message: &actors.Question{Ask: 1, Node: 2, Message: resync}})
-			turn.Deliver(actors.Delivery{To: toyAddress(1), Message: tick})
-			turn.Deliver(actors.Delivery{To: actors.Room(1), Message: tick})
+			turn.Deliver(transit.Delivery{To: toyAddress(1), Message: &transit.Question{Ask: 1, Node: 2, Message: resync}})
+			turn.Deliver(transit.Delivery{To: toyAddress(1), Message: tick})
+			turn.Deliver(transit.Delivery{To: protocol.Room(1), Message: tick})
 			require.Empty(t, h.after(0))
 			require.True(t, turn.MayBlock())
 			finish(turn)
@@ -37,11 +39,11 @@ func TestH24_ABuiltinTurnDoesNotGoOnToAnApplication(t *testing.T) {
 		h.Start(toyAddress(1), nothing())
 		synctest.Wait()
 		turn, ran := h.NewTurn(), false
-		turn.Deliver(actors.Delivery{To: user(1), Message: effects(func(out *actors.Outbox) {
+		turn.Deliver(transit.Delivery{To: user(1), Message: effects(func(out *actors.Outbox) {
 			ran = true
 			out.Send(toyAddress(1), block(t))
 		})})
-		turn.Deliver(actors.Delivery{To: toyAddress(2), Message: block(t), Start: true})
+		turn.Deliver(transit.Delivery{To: toyAddress(2), Message: block(t), Start: true})
 		require.False(t, turn.MayBlock())
 		turn.Run()
 		require.True(t, ran)
@@ -52,12 +54,12 @@ func TestH24_ATurnLetsGoBeforeItWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := testConfig()
 		cfg.HighWater = 10
-		h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{actors.UserKind: scripted(nil)})
+		h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{protocol.UserKind: scripted(nil)})
 		h.Start(user(1), nothing())
 		synctest.Wait()
 		turn, began := h.NewTurn(), time.Now()
 		for range 100 {
-			turn.Deliver(actors.Delivery{To: user(1), Message: nothing()})
+			turn.Deliver(transit.Delivery{To: user(1), Message: nothing()})
 		}
 		turn.Run()
 		require.Zero(t, time.Since(began))
@@ -67,18 +69,18 @@ func TestH24_ATurnLetsGoBeforeItWaits(t *testing.T) {
 // lapsed is a Fencer whose process has paused at the given time.
 type lapsed struct{ at time.Time }
 
-func (l *lapsed) Lapse() time.Time                             { return l.at }
-func (l *lapsed) Outdated([]presence.UserID) []actors.Delivery { return nil }
+func (l *lapsed) Lapse() time.Time                     { return l.at }
+func (l *lapsed) Outdated([]uint64) []transit.Delivery { return nil }
 
 func TestH24_ATurnMayBlockAfterAPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fencer := &lapsed{}
-		h := openToys(t, Spec{Kind: actors.UserKind, Placement: Sharded}, Ports{Loader: &fakePorts{}, Fencer: fencer})
+		h := openToys(t, Spec{Kind: protocol.UserKind, Placement: Sharded}, serving(builtin.Ports{Fencer: fencer}))
 		h.after(0)
 		fencer.at = time.Now()
 		for _, want := range []bool{true, false} {
 			turn := h.NewTurn()
-			turn.Deliver(actors.Delivery{To: user(1), Message: nothing(), Start: true})
+			turn.Deliver(transit.Delivery{To: user(1), Message: nothing(), Start: true})
 			require.Equal(t, want, turn.MayBlock())
 			turn.Run()
 		}
@@ -87,11 +89,11 @@ func TestH24_ATurnMayBlockAfterAPause(t *testing.T) {
 
 func TestH24_ARoomsTurnMayBlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := newHost(t, testConfig(), &fakePorts{}, map[actors.Kind]Factory{actors.RoomKind: scripted(nil)})
-		h.Start(actors.Room(1), nothing())
+		h := newHost(t, testConfig(), &fakePorts{}, map[actors.Kind]Factory{protocol.RoomKind: scripted(nil)})
+		h.Start(protocol.Room(1), nothing())
 		synctest.Wait()
 		turn := h.NewTurn()
-		turn.Deliver(actors.Delivery{To: actors.Room(1), Message: nothing()})
+		turn.Deliver(transit.Delivery{To: protocol.Room(1), Message: nothing()})
 		defer turn.Run()
 		require.True(t, turn.MayBlock(), "a room runs an application's actor")
 	})

@@ -5,17 +5,19 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/port"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 // offerer is a Remote that can say at once that it refuses a message.
 type offerer interface {
-	Offer(d actors.Delivery) (failure uint8)
+	Offer(d transit.Delivery) (failure uint8)
 }
 
 // Post is Send, or Start if d.Start is set, and returns the failures that are known at once:
 // ErrBusy for a full mailbox here or a full queue to another node, ErrMessageType, ErrTooLarge
 // or ErrClosed, and ErrCrashLoop for a Start on this node. A missing actor is no error.
-func (h *Host) Post(d actors.Delivery) error {
+func (h *Host) Post(d transit.Delivery) error {
 	if d.Start {
 		d.To = h.place(d.To)
 	} else {
@@ -28,7 +30,7 @@ func (h *Host) Post(d actors.Delivery) error {
 		return errorOf(remote.Offer(d))
 	}
 	if k := h.kinds[d.To.Kind]; d.Start && d.To.Node == 0 && k != nil && k.supervisor.refuses(d.To.ID) {
-		h.refuseAttach(d.To, d.Message)
+		h.abandon(d.To, nil, d.Message)
 		h.lose(d.To.Kind, d.Message, crashLoop)
 		return ErrCrashLoop
 	}
@@ -36,13 +38,13 @@ func (h *Host) Post(d actors.Delivery) error {
 }
 
 // track returns the message of a tracked Send or Start.
-func track(from origin, e *actors.Effect) actors.Message {
-	return &actors.Tracked{Message: e.Message, From: from.Address, Incarnation: from.incarnation, Ref: uint64(e.Ask)}
+func track(from port.Origin, e *actors.Effect) actors.Message {
+	return &transit.Tracked{Message: e.Message, From: from.Address, Incarnation: from.Incarnation, Ref: uint64(e.Ask)}
 }
 
 // untracked returns what a Core sees of m.
 func untracked(m actors.Message) actors.Message {
-	if t, ok := m.(*actors.Tracked); ok {
+	if t, ok := m.(*transit.Tracked); ok {
 		return t.Message
 	}
 	return m
@@ -50,19 +52,19 @@ func untracked(m actors.Message) actors.Message {
 
 // bounce tells the sender of m why it did not arrive, if m is tracked.
 func (h *Host) bounce(to actors.Address, m actors.Message, why error) {
-	t, ok := m.(*actors.Tracked)
+	t, ok := m.(*transit.Tracked)
 	if !ok {
 		return
 	}
 	switch d, ok := t.Bounce(to, uint8(slices.Index(failures, why))); {
 	case !ok:
 	case d.To.Node == 0:
-		h.onBounce(d.To, d.Message.(*actors.Bounce))
+		h.onBounce(d.To, d.Message.(*transit.Bounce))
 	default:
-		h.sendAway([]actors.Delivery{d})
+		h.sendAway([]transit.Delivery{d})
 	}
 }
 
-func (h *Host) onBounce(sender actors.Address, b *actors.Bounce) {
-	h.answer(origin{sender, b.Incarnation}, &actors.Undelivered{To: b.To, Ref: b.Ref, Err: errorOf(b.Failure)})
+func (h *Host) onBounce(sender actors.Address, b *transit.Bounce) {
+	h.answer(port.Origin{Address: sender, Incarnation: b.Incarnation}, &actors.Undelivered{To: b.To, Ref: b.Ref, Err: errorOf(b.Failure)})
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 )
 
@@ -23,9 +24,9 @@ func TestH23_OnlyATrackingSenderIsTold(t *testing.T) {
 		}
 		h.Start(full, block(t))
 		for range 3 {
-			require.NoError(t, h.Post(actors.Delivery{To: full, Message: resync}))
+			require.NoError(t, h.Post(transit.Delivery{To: full, Message: resync}))
 		}
-		require.ErrorIs(t, h.Post(actors.Delivery{To: full, Message: resync}), ErrBusy)
+		require.ErrorIs(t, h.Post(transit.Delivery{To: full, Message: resync}), ErrBusy)
 		h.Start(sender, effects(func(out *actors.Outbox) {
 			for ref, to := range []actors.Address{full, absent, sender} {
 				out.Send(to, resync)

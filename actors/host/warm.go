@@ -3,22 +3,9 @@ package host
 import (
 	"fmt"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/port"
 	"github.com/kith-nearby/kith/internal/sys/prefetch"
 )
-
-// Warmer is implemented by a Core whose state is spread over memory. Warm reads
-// what the next Step will need, and changes nothing.
-//
-// Among many users nearly every delivery finds the user's state outside the
-// processor's caches, and waits for memory several times in a row. Read ahead
-// for a few deliveries at once, those waits overlap: a processor has many loads
-// under way if none depends on another. That is why there are stages: what a
-// stage reads may tell the next where to look. A result of 0 says that the message
-// needs no further stage.
-type Warmer interface {
-	Warm(stage int, m actors.Message) uint64
-}
 
 const (
 	warmStages = 4
@@ -78,7 +65,7 @@ func (s *shard) warm(ds []delivery, i int) {
 		for k := i; k < min(i+warmGroup, len(ds)); k++ {
 			if at := uint(k) % ring; s.wanted[at] {
 				r, d := s.directory.record(s.ahead[at]), &ds[k]
-				w, ok := r.core.(Warmer)
+				w, ok := r.core.(port.Warmer)
 				s.wanted[at] = ok && r.id == d.id && w.Warm(stage, d.msg) != 0
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 )
 
 // warmCore counts what the host reads ahead for it, without any lock: under the
@@ -38,7 +39,7 @@ func TestH1_ReadingAheadIsTheShards(t *testing.T) {
 		cfg := testConfig()
 		cfg.Shards = 1
 		stepped := 0
-		h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{actors.UserKind: func(id uint64, _ time.Time) actors.Core {
+		h := newHost(t, cfg, &fakePorts{}, map[actors.Kind]Factory{protocol.UserKind: func(id uint64, _ time.Time) actors.Core {
 			c := &warmCore{toyCore: toyCore{id: id}, panics: panics}
 			c.step = func(_ time.Time, m actors.Message, out *actors.Outbox) {
 				stepped++

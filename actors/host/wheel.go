@@ -2,7 +2,7 @@ package host
 
 import "math/bits"
 
-// Wheel is a set of timers, at most one for each small number i, ordered by the
+// timingWheel is a set of timers, at most one for each small number i, ordered by the
 // tick at which they are due. It is a hierarchical timing wheel: 11 levels of 64
 // slots, so that every 64-bit tick has a place. Arm and Cancel take constant
 // time; a timer is moved down at most once a level before it fires. Entries
@@ -11,7 +11,7 @@ import "math/bits"
 //
 // It has no lock, clock or goroutine: its owner says what tick it is.
 // The zero value is empty and stands at tick 0.
-type Wheel struct {
+type timingWheel struct {
 	now   uint64
 	used  [levels]uint64         // bit s: slot s of the level has timers
 	heads [levels][slots]uint32  // first timer of the slot
@@ -36,11 +36,11 @@ type wheelNode struct {
 }
 
 // Len is the number of armed timers.
-func (w *Wheel) Len() int { return w.armed }
+func (w *timingWheel) Len() int { return w.armed }
 
 // Arm sets the timer of i to tick at, in place of the one it had. A tick that
 // has passed is due at once.
-func (w *Wheel) Arm(i uint32, at uint64) {
+func (w *timingWheel) Arm(i uint32, at uint64) {
 	w.grow(i)
 	n := w.node(i)
 	if n.next != 0 {
@@ -53,7 +53,7 @@ func (w *Wheel) Arm(i uint32, at uint64) {
 }
 
 // Cancel takes the timer of i away, if there is one.
-func (w *Wheel) Cancel(i uint32) {
+func (w *timingWheel) Cancel(i uint32) {
 	if int(i>>pageBits) >= len(w.pages) {
 		return
 	}
@@ -66,7 +66,7 @@ func (w *Wheel) Cancel(i uint32) {
 // Expire takes one timer that is due at tick now and returns its i; false means
 // that there is none left. now never goes back: an earlier one counts as the
 // latest that was given. Arm and Cancel may be called between two calls.
-func (w *Wheel) Expire(now uint64) (i uint32, ok bool) {
+func (w *timingWheel) Expire(now uint64) (i uint32, ok bool) {
 	for w.armed > 0 {
 		level, slot, start, any := w.first()
 		if !any || start > now {
@@ -87,7 +87,7 @@ func (w *Wheel) Expire(now uint64) (i uint32, ok bool) {
 
 // moveDown spreads the timers of a slot whose first tick has come over the
 // levels below. All at once: where a timer stands follows from its tick and now.
-func (w *Wheel) moveDown(level int, slot uint, start uint64) {
+func (w *timingWheel) moveDown(level int, slot uint, start uint64) {
 	head := w.heads[level][slot]
 	w.used[level] &^= 1 << slot
 	w.now = max(w.now, start)
@@ -103,7 +103,7 @@ func (w *Wheel) moveDown(level int, slot uint, start uint64) {
 
 // Next is the earliest tick at which Expire has something to do: never later
 // than the earliest timer, and earlier only where timers must be moved down.
-func (w *Wheel) Next() (tick uint64, ok bool) {
+func (w *timingWheel) Next() (tick uint64, ok bool) {
 	_, _, start, ok := w.first()
 	return start, ok
 }
@@ -111,7 +111,7 @@ func (w *Wheel) Next() (tick uint64, ok bool) {
 // first is the slot whose turn comes first. Timers of a level share all higher
 // digits with now, so the lowest level in use comes first, and within it the
 // lowest slot.
-func (w *Wheel) first() (level int, slot uint, start uint64, ok bool) {
+func (w *timingWheel) first() (level int, slot uint, start uint64, ok bool) {
 	for level := range levels {
 		if w.used[level] == 0 {
 			continue
@@ -126,12 +126,12 @@ func (w *Wheel) first() (level int, slot uint, start uint64, ok bool) {
 
 // place is where a timer due at tick at belongs while the wheel stands at now:
 // the level of the highest digit (base 64) in which they differ.
-func (w *Wheel) place(at uint64) (level int, slot uint) {
+func (w *timingWheel) place(at uint64) (level int, slot uint) {
 	level = (bits.Len64((at^w.now)|1) - 1) / slotBits
 	return level, uint(at>>(level*slotBits)) & (slots - 1)
 }
 
-func (w *Wheel) link(i uint32, n *wheelNode) {
+func (w *timingWheel) link(i uint32, n *wheelNode) {
 	level, slot := w.place(n.at)
 	bit := uint64(1) << slot
 	if w.used[level]&bit == 0 {
@@ -148,7 +148,7 @@ func (w *Wheel) link(i uint32, n *wheelNode) {
 	h.prev = i + 1
 }
 
-func (w *Wheel) unlink(i uint32, n *wheelNode) {
+func (w *timingWheel) unlink(i uint32, n *wheelNode) {
 	level, slot := w.place(n.at)
 	next := n.next - 1
 	if next == i {
@@ -163,9 +163,9 @@ func (w *Wheel) unlink(i uint32, n *wheelNode) {
 	n.next, n.prev = 0, 0
 }
 
-func (w *Wheel) node(i uint32) *wheelNode { return &w.pages[i>>pageBits][i&(pageSize-1)] }
+func (w *timingWheel) node(i uint32) *wheelNode { return &w.pages[i>>pageBits][i&(pageSize-1)] }
 
-func (w *Wheel) grow(i uint32) {
+func (w *timingWheel) grow(i uint32) {
 	for int(i>>pageBits) >= len(w.pages) {
 		w.pages = append(w.pages, new([pageSize]wheelNode))
 	}

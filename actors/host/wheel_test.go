@@ -13,7 +13,7 @@ import (
 // TestH5_WheelAgainstTwin drives the wheel and a plain map side by side.
 func TestH5_WheelAgainstTwin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var w Wheel
+		var w timingWheel
 		twin := map[uint32]uint64{}
 		now := uint64(0)
 		horizon := rapid.SampledFrom([]uint64{3, 70, 5000, 1 << 20, 1 << 40, math.MaxUint64 / 256}).Draw(t, "horizon")
@@ -56,7 +56,7 @@ func dueIn(twin map[uint32]uint64, now uint64) []uint32 {
 	return due
 }
 
-func expireAll(w *Wheel, now uint64) []uint32 {
+func expireAll(w *timingWheel, now uint64) []uint32 {
 	var got []uint32
 	for {
 		i, ok := w.Expire(now)
@@ -68,7 +68,7 @@ func expireAll(w *Wheel, now uint64) []uint32 {
 	}
 }
 
-func requireNext(t *rapid.T, w *Wheel, twin map[uint32]uint64) {
+func requireNext(t *rapid.T, w *timingWheel, twin map[uint32]uint64) {
 	tick, ok := w.Next()
 	require.Equal(t, len(twin) > 0, ok)
 	for _, at := range twin {
@@ -79,7 +79,7 @@ func requireNext(t *rapid.T, w *Wheel, twin map[uint32]uint64) {
 // TestH5_WheelFiresInOrder: timers come out by tick, those of one tick in the
 // order in which they were armed.
 func TestH5_WheelFiresInOrder(t *testing.T) {
-	var w Wheel
+	var w timingWheel
 	for i, at := range []uint64{9, 2, 9, 9, 70, 2} {
 		w.Arm(uint32(i), at)
 	}
@@ -97,7 +97,7 @@ func TestH5_WheelFiresInOrder(t *testing.T) {
 // TestH5_WheelBetweenExpires: what is armed, moved or cancelled while timers
 // come out counts at once.
 func TestH5_WheelBetweenExpires(t *testing.T) {
-	var w Wheel
+	var w timingWheel
 	for i := range uint32(300) {
 		w.Arm(i, 5000) // two levels up, so that they are moved down together
 	}
@@ -117,7 +117,7 @@ func TestH5_WheelBetweenExpires(t *testing.T) {
 }
 
 func TestH5_WheelArmsWithoutAllocating(t *testing.T) {
-	var w Wheel
+	var w timingWheel
 	now, i := uint64(0), uint32(0)
 	w.Arm(999, 1)
 	require.Zero(t, testing.AllocsPerRun(5000, func() {
@@ -129,7 +129,7 @@ func TestH5_WheelArmsWithoutAllocating(t *testing.T) {
 }
 
 func BenchmarkWheelRearm(b *testing.B) {
-	var w Wheel
+	var w timingWheel
 	const n = 100_000
 	r := rand.New(rand.NewPCG(1, 2))
 	order := r.Perm(n)
@@ -148,7 +148,7 @@ func BenchmarkWheelRearm(b *testing.B) {
 }
 
 func BenchmarkWheelArmAndFire(b *testing.B) {
-	var w Wheel
+	var w timingWheel
 	now := uint64(0)
 	for i := 0; b.Loop(); i++ {
 		w.Arm(uint32(i%100_000), now+3_000)

@@ -3,7 +3,7 @@ package instance
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 )
 
@@ -17,13 +17,13 @@ type attempt struct {
 // ask sends a command to Redis.
 func (t *turn) ask(c registry.Command) {
 	t.last = attempt{command: c, start: t.now, open: true}
-	t.out.Do(c)
+	protocol.Do(t.out, c)
 }
 
 // onDone takes in the answer to the last command, also if that was given up
 // meanwhile. One to an earlier command is too old to act on: what it says of this
 // life, the next answer will say too.
-func (t *turn) onDone(m *actors.Done) {
+func (t *turn) onDone(m *protocol.Done) {
 	if t.last.command == nil || m.Command != t.last.command {
 		return
 	}

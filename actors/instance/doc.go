@@ -1,6 +1,6 @@
 // Package instance is the actor of this process in the registry: it registers,
 // beats, pauses, comes back and leaves. State is its Core; its address is
-// actors.Self.
+// protocol.Self.
 //
 // How it works. One command to Redis is under way at a time, and what comes of it
 // decides the phase (registry.Phase), which the rest of the node and the reaper

@@ -3,7 +3,7 @@ package instance
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -60,7 +60,7 @@ type Snapshot struct {
 	Counts
 }
 
-func (t *turn) onInspect(m *actors.Inspect) {
+func (t *turn) onInspect(m *protocol.Inspect) {
 	s := Snapshot{Standing: t.standing(), Good: t.acked, Stored: t.stored, Seq: t.seq, Counts: t.counts}
 	s.Lost = t.lost
 	if !s.Good.IsZero() {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 )
 
@@ -18,7 +19,7 @@ type farewell struct {
 
 // onRetire begins to give back. Who deletes rows has done it by now, so nothing
 // is said to be Serving from here on.
-func (t *turn) onRetire(m *actors.Retire) {
+func (t *turn) onRetire(m *protocol.Retire) {
 	if t.farewell.begun {
 		return
 	}

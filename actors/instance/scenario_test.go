@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/instance"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -49,19 +50,19 @@ func (r *run) step(m actors.Message) {
 		switch e := &out.Effects[i]; e.Kind {
 		case actors.Timer:
 			r.wake = r.clock.mono + e.At.Round(0).Sub(r.clock.wall)
-		case actors.Stand:
+		case protocol.StandEffect:
 			r.stood = append(r.stood, stood{*e.Value.(*registry.Standing), r.since()})
 		case actors.Stop:
 			r.ended = true
-		case actors.Do:
+		case protocol.DoEffect:
 			c := e.Value.(registry.Command)
 			r.asked = append(r.asked, c)
 			switch d, err := r.redis(c); {
 			case err != nil:
-				defer r.step(&actors.Done{Command: c, Err: err})
+				defer r.step(&protocol.Done{Command: c, Err: err})
 			case d != nil:
 				d.Now = presence.Millis(r.clock.wall.UnixMilli())
-				defer r.step(&actors.Done{Command: c, Reply: *d})
+				defer r.step(&protocol.Done{Command: c, Reply: *d})
 			}
 		}
 	}
@@ -159,7 +160,7 @@ func TestI8_nudged(t *testing.T) {
 	r := newRun(t, well(7))
 	r.redis = away
 	r.pass(time.Minute)
-	r.step(&actors.Nudged{})
+	r.step(&protocol.Nudged{})
 	r.pass(10 * time.Minute)
 	require.True(t, r.last().Exit)
 	require.Equal(t, r.cfg.Unknown, r.last().at)
@@ -239,7 +240,7 @@ func TestI1_suspended(t *testing.T) {
 	r.clock.wall = r.clock.wall.Add(time.Hour)
 	told := r.last()
 	require.False(t, told.Serves(r.clock.now()), "whoever looks at Until sees it")
-	r.step(&actors.Inspect{})
+	r.step(&protocol.Inspect{})
 	require.Equal(t, registry.Paused, r.last().Phase)
 }
 
@@ -254,7 +255,7 @@ func TestI4_S5_namesake(t *testing.T) {
 	require.Equal(t, registry.Fenced, r.last().Phase)
 	require.True(t, r.last().Exit)
 	require.Len(t, r.asked, 2, "one Register, one Beat")
-	r.step(&actors.Retire{Ask: 1})
+	r.step(&protocol.Retire{Ask: 1})
 	require.True(t, r.ended)
 	require.Len(t, r.asked, 2)
 }
@@ -277,8 +278,8 @@ func TestI9_S33_ends(t *testing.T) {
 			r := newRun(t, well(7))
 			r.redis = test.redis
 			r.pass(time.Second)
-			r.step(&actors.Drain{})
-			r.step(&actors.Retire{Ask: 1})
+			r.step(&protocol.Drain{})
+			r.step(&protocol.Retire{Ask: 1})
 			r.pass(test.within)
 			require.True(t, r.ended)
 			require.Equal(t, registry.Retired, r.last().Phase)

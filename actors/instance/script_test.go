@@ -13,9 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/instance"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
+	"github.com/kith-nearby/kith/internal/testkit/scripttest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -27,7 +28,7 @@ var rewrite = flag.Bool("rewrite", false, "write what the scripts answer into te
 // "ok", "gone", … answer the last command, "ok do=3" the third. Random words
 // are shown as r1, r2, … A line "restart" goes on with a new Core.
 func TestScripts(t *testing.T) {
-	actorstest.RunScripts(t, *rewrite, func(t *testing.T) func(string) string {
+	scripttest.Run(t, *rewrite, func(t *testing.T) func(string) string {
 		s := newScript(t, 1)
 		return func(line string) string {
 			if line != "restart" {
@@ -82,17 +83,17 @@ func (s *script) step(m actors.Message) (effects []string) {
 	s.core.Step(s.clock.now(), m, &out)
 	for i := range out.Effects {
 		e := &out.Effects[i]
-		text := e.String()
+		text := protocol.EffectText(e)
 		switch e.Kind {
-		case actors.Do:
+		case protocol.DoEffect:
 			s.asked = append(s.asked, e.Value.(registry.Command))
-		case actors.Stand:
+		case protocol.StandEffect:
 			if until := e.Value.(*registry.Standing).Until; !until.IsZero() {
 				text += " until=" + hour(until)
 			}
 		case actors.Send:
-			require.Equal(s.t, *out.Effects[i-1].Value.(*registry.Standing), e.Message.(*actors.Stood).Standing)
-			text = "send " + e.To.String() + " stood"
+			require.Equal(s.t, *out.Effects[i-1].Value.(*registry.Standing), e.Message.(*protocol.Stood).Standing)
+			text = "send " + protocol.AddressText(e.To) + " stood"
 		case actors.Reply:
 			if v, ok := e.Value.(instance.Snapshot); ok {
 				text += describe(v)
@@ -100,7 +101,7 @@ func (s *script) step(m actors.Message) (effects []string) {
 		}
 		effects = append(effects, s.name(text))
 	}
-	if n := out.Counts[actors.Unhandled]; n > 0 {
+	if n := out.Counts[protocol.Unhandled]; n > 0 {
 		effects = append(effects, "unhandled")
 	}
 	return effects
@@ -130,7 +131,7 @@ func (s *script) name(text string) string {
 
 // message reads "verb key=value…".
 func (s *script) message(words []string) actors.Message {
-	c := actorstest.ParseCommand(s.t, strings.Join(words, " "))
+	c := scripttest.ParseCommand(s.t, strings.Join(words, " "))
 	args, number := c.Args, c.Number
 	switch words[0] {
 	case "begin":
@@ -138,17 +139,17 @@ func (s *script) message(words []string) actors.Message {
 	case "tick":
 		return &actors.Tick{}
 	case "nudged":
-		return &actors.Nudged{}
+		return &protocol.Nudged{}
 	case "drain":
-		return &actors.Drain{}
+		return &protocol.Drain{}
 	case "retire":
-		return &actors.Retire{Ask: actors.Ask(number("ask"))}
+		return &protocol.Retire{Ask: actors.Ask(number("ask"))}
 	case "inspect":
-		return &actors.Inspect{Ask: actors.Ask(number("ask"))}
+		return &protocol.Inspect{Ask: actors.Ask(number("ask"))}
 	case "resync":
-		return &actors.Resync{}
+		return &protocol.Resync{}
 	}
-	m := &actors.Done{Command: s.asked[len(s.asked)-1]}
+	m := &protocol.Done{Command: s.asked[len(s.asked)-1]}
 	if n := number("do"); n > 0 {
 		m.Command = s.asked[n-1]
 	}

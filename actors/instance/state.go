@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -60,22 +61,22 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	turn := turn{State: s, now: now, out: out}
 	turn.expire()
 	switch m := m.(type) {
-	case *actors.Done:
+	case *protocol.Done:
 		turn.onDone(m)
 	case *actors.Tick:
 		s.wake = time.Time{}
 	case *actors.Begin:
 		turn.onBegin()
-	case *actors.Nudged:
+	case *protocol.Nudged:
 		turn.onNudged()
-	case *actors.Drain:
+	case *protocol.Drain:
 		turn.onDrain()
-	case *actors.Retire:
+	case *protocol.Retire:
 		turn.onRetire(m)
-	case *actors.Inspect:
+	case *protocol.Inspect:
 		turn.onInspect(m)
 	default:
-		out.Count(actors.Unhandled, 1)
+		protocol.Count(out, protocol.Unhandled, 1)
 	}
 	turn.proceed()
 }
@@ -130,8 +131,8 @@ func (s *State) standing() registry.Standing {
 
 // stand tells the node and the reaper.
 func (t *turn) stand(s registry.Standing) {
-	t.out.Stand(&s)
-	t.out.Send(actors.Reaper, &actors.Stood{Standing: s})
+	protocol.Stand(t.out, &s)
+	t.out.Send(protocol.Reaper, &protocol.Stood{Standing: s})
 }
 
 // rearm asks for a Tick at the earliest time at which something may be due. The

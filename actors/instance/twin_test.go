@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/instance"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -73,11 +74,11 @@ func (w *twin) step(m actors.Message, answer *asked) {
 	require.False(w, w.ended && len(out.Effects) > 0, "effects after Stop")
 	for i := range out.Effects {
 		switch e := &out.Effects[i]; e.Kind {
-		case actors.Do:
+		case protocol.DoEffect:
 			w.onDo(now, e.Value.(registry.Command))
-		case actors.Stand:
+		case protocol.StandEffect:
 			s := *e.Value.(*registry.Standing)
-			require.Equal(w, s, out.Effects[i+1].Message.(*actors.Stood).Standing)
+			require.Equal(w, s, out.Effects[i+1].Message.(*protocol.Stood).Standing)
 			w.onStand(now, s, m, answer)
 		case actors.Timer:
 			w.wake = w.clock.mono + e.At.Round(0).Sub(now.Round(0))
@@ -169,7 +170,7 @@ func lifeOf(c registry.Command) (life registry.Life, ok bool) {
 func (w *twin) onStand(now time.Time, s registry.Standing, m actors.Message, answer *asked) {
 	was := w.told
 	w.told = s
-	if _, ok := m.(*actors.Drain); !ok || s.Draining {
+	if _, ok := m.(*protocol.Drain); !ok || s.Draining {
 		require.Equal(w, w.drained, s.Draining)
 	}
 	require.Equal(w, s.Phase == registry.Serving, !s.Until.IsZero())
@@ -200,7 +201,7 @@ func (w *twin) onStand(now time.Time, s registry.Standing, m actors.Message, ans
 		w.forgot = w.forgot && !s.Lost
 	case registry.Fenced:
 		w.fenced[s.Boot], w.before, w.forgot = true, s.Epoch, false
-		if done, ok := m.(*actors.Done); ok {
+		if done, ok := m.(*protocol.Done); ok {
 			if d, ok := done.Reply.(registry.Done); ok && d.Epoch > w.epoch { // I4
 				require.True(w, s.Exit)
 				w.namesake = true
@@ -258,7 +259,7 @@ func (w *twin) answer(o *asked, d registry.Done) {
 	d.Now = presence.Millis(w.clock.mono.Milliseconds()) // rises whatever the clocks say
 	w.forgot = w.forgot || d.Code == registry.Missing
 	w.data[d.Marker], w.data[d.Server] = true, true
-	w.step(&actors.Done{Command: o.command, Reply: d}, good)
+	w.step(&protocol.Done{Command: o.command, Reply: d}, good)
 }
 
 // The Core keeps its invariants whatever comes, in whatever order, late or never,
@@ -277,26 +278,26 @@ func TestI1_to_I10_twin(t *testing.T) {
 			"answer": w.anyAnswer,
 			"good":   w.goodAnswer,
 			"fail": func(t *rapid.T) {
-				w.step(&actors.Done{Command: w.take(w.pick(t)).command, Err: errors.New("redis is away")}, nil)
+				w.step(&protocol.Done{Command: w.take(w.pick(t)).command, Err: errors.New("redis is away")}, nil)
 			},
 			"lose":    func(t *rapid.T) { i := w.pick(t); w.open = append(w.open[:i:i], w.open[i+1:]...) },
 			"suspend": func(t *rapid.T) { w.clock.wall = w.clock.wall.Add(w.draw(t, 0, 10*time.Minute)) },
 			"set":     func(t *rapid.T) { w.clock.wall = w.clock.wall.Add(-w.draw(t, 0, time.Hour)) },
 			"freeze":  func(t *rapid.T) { w.clock.pass(w.draw(t, 0, 2*time.Minute)) },
 			"tick":    func(*rapid.T) { w.step(&actors.Tick{}, nil) },
-			"nudge":   func(*rapid.T) { w.nudged = true; w.step(&actors.Nudged{}, nil) },
-			"inspect": func(*rapid.T) { w.step(&actors.Inspect{Ask: 2}, nil) },
+			"nudge":   func(*rapid.T) { w.nudged = true; w.step(&protocol.Nudged{}, nil) },
+			"inspect": func(*rapid.T) { w.step(&protocol.Inspect{Ask: 2}, nil) },
 			"drain": func(t *rapid.T) {
 				w.rarely(t)
 				w.drained = true
-				w.step(&actors.Drain{}, nil)
+				w.step(&protocol.Drain{}, nil)
 			},
 			"retire": func(t *rapid.T) {
 				w.rarely(t)
 				if w.left.IsZero() {
 					w.left = w.clock.now()
 				}
-				w.step(&actors.Retire{Ask: 1}, nil)
+				w.step(&protocol.Retire{Ask: 1}, nil)
 			},
 		})
 		w.recover(t)

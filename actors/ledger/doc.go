@@ -1,7 +1,7 @@
 // Package ledger is the actor that keeps in Redis which rooms this instance serves and who
 // is in them. State is its Core; there is one a node, and none without a Redis.
 //
-// How it works. Each room says again and again who is in it (actors.Roll). The ledger
+// How it works. Each room says again and again who is in it (protocol.Roll). The ledger
 // compares that with what it has written, and asks Redis for one change after the other,
 // so no two of them can come in the wrong order. Pins and releases precede peer writes.
 //

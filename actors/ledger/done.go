@@ -4,12 +4,13 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 )
 
 // onDone takes in what Redis has answered.
-func (s *State) onDone(now time.Time, m *actors.Done, out *actors.Outbox) {
+func (s *State) onDone(now time.Time, m *protocol.Done, out *actors.Outbox) {
 	ignore := s.asked == nil || s.outdated
 	s.asked, s.outdated = nil, false
 	if reply, ok := m.Reply.(registry.Pinned); ok {
@@ -44,7 +45,7 @@ func (s *State) onDone(now time.Time, m *actors.Done, out *actors.Outbox) {
 	}
 }
 
-func (s *State) onUpserted(now time.Time, c *registry.UpsertPeer, m *actors.Done, out *actors.Outbox) {
+func (s *State) onUpserted(now time.Time, c *registry.UpsertPeer, m *protocol.Done, out *actors.Outbox) {
 	r := s.rooms[c.Room]
 	if r == nil {
 		return
@@ -70,7 +71,7 @@ func (s *State) stuck(now time.Time, r *room) {
 }
 
 // onIndex finds what Redis has under this instance and no room has said (L2).
-func (s *State) onIndex(now time.Time, m *actors.Done, out *actors.Outbox) {
+func (s *State) onIndex(now time.Time, m *protocol.Done, out *actors.Outbox) {
 	page, ok := m.Reply.(registry.Page)
 	if !ok {
 		s.until = now.Add(again)

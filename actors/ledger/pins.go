@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
@@ -33,11 +34,11 @@ func (r *room) needsPin() bool { return !r.pinned && (r.served || len(r.finders)
 
 func (r *room) needsRelease() bool { return !r.served && r.epoch != 0 }
 
-func (s *State) onFindRoom(now time.Time, m *actors.FindRoom, out *actors.Outbox) {
+func (s *State) onFindRoom(now time.Time, m *protocol.FindRoom, out *actors.Outbox) {
 	owner, cached := s.owners[m.Room]
 	switch r := s.rooms[m.Room]; {
 	case !s.shared(), r != nil && r.pinned:
-		out.Send(actors.User(m.User), &actors.RoomFound{Room: m.Key})
+		out.Send(protocol.User(m.User), &protocol.RoomFound{Room: m.Key})
 	case cached && now.Sub(s.ownersAt) < ownersTTL:
 		s.answer(m.User, m.Key, owner, out)
 	case s.standing.Serves(now) && s.retire == nil:
@@ -57,7 +58,7 @@ func (s *State) answer(user presence.UserID, key model.RoomKey, owner model.Inst
 		node, ok = s.locate(owner)
 	}
 	if ok {
-		out.Send(actors.User(user), &actors.RoomFound{Room: key, Owner: node})
+		out.Send(protocol.User(user), &protocol.RoomFound{Room: key, Owner: node})
 	}
 }
 
@@ -82,7 +83,7 @@ func (s *State) nextUrgent() registry.Command {
 	return nil
 }
 
-func (s *State) onPinned(now time.Time, id presence.RoomID, m *actors.Done, out *actors.Outbox) {
+func (s *State) onPinned(now time.Time, id presence.RoomID, m *protocol.Done, out *actors.Outbox) {
 	r := s.rooms[id]
 	finders := r.finders
 	r.finders = nil // after a failure they ask again
@@ -131,9 +132,9 @@ func (s *State) grant(id presence.RoomID, r *room, out *actors.Outbox) {
 	case s.draining, s.standing.Phase == registry.Fenced:
 		s.revoke(id, r.key, out)
 	case r.pinned && s.standing.Phase == registry.Serving:
-		out.Send(actors.Room(r.key), &actors.Grant{Room: id, Key: r.key, Until: s.standing.Until})
+		out.Send(protocol.Room(r.key), &protocol.Grant{Room: id, Key: r.key, Until: s.standing.Until})
 	default:
-		out.Send(actors.Room(r.key), &actors.Grant{Room: id, Key: r.key})
+		out.Send(protocol.Room(r.key), &protocol.Grant{Room: id, Key: r.key})
 	}
 }
 
@@ -158,6 +159,6 @@ func (s *State) suspend(id presence.RoomID, r *room, out *actors.Outbox) {
 
 func (s *State) revoke(id presence.RoomID, key model.RoomKey, out *actors.Outbox) {
 	if s.shared() {
-		out.Send(actors.Room(key), &actors.Grant{Room: id, Key: key, Revoked: true})
+		out.Send(protocol.Room(key), &protocol.Grant{Room: id, Key: key, Revoked: true})
 	}
 }

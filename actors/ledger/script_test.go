@@ -10,10 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
+	"github.com/kith-nearby/kith/internal/testkit/scripttest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -22,7 +23,7 @@ var rewrite = flag.Bool("rewrite", false, "update the scripts with the actual ou
 // TestScripts runs testdata/*.txt on the ledger of instance "a". Of the others only "b" is
 // reachable. The commands ok, held and failed answer the command that is under way.
 func TestScripts(t *testing.T) {
-	actorstest.RunScripts(t, *rewrite, func(t *testing.T) func(string) string {
+	scripttest.Run(t, *rewrite, func(t *testing.T) func(string) string {
 		cfg := registry.Default()
 		s := &script{t: t, now: time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)}
 		s.core = NewShared(&cfg, func(i model.Instance) (mesh.Node, bool) { return 1, i.Name == "b" })
@@ -37,22 +38,22 @@ type script struct {
 }
 
 func (s *script) execute(line string) string {
-	c := actorstest.ParseCommand(s.t, line)
+	c := scripttest.ParseCommand(s.t, line)
 	s.now = s.now.Add(c.After)
 	var out actors.Outbox
 	var text strings.Builder
 	s.core.Step(s.now, s.message(c), &out)
 	for _, e := range out.Effects {
-		if _, closes := e.Message.(*actors.CloseRoom); closes {
-			fmt.Fprintln(&text, "send", e.To, "close-room")
+		if _, closes := e.Message.(*protocol.CloseRoom); closes {
+			fmt.Fprintln(&text, "send", protocol.AddressText(e.To), "close-room")
 		} else if e.Kind != actors.Timer {
-			fmt.Fprintln(&text, e.String())
+			fmt.Fprintln(&text, protocol.EffectText(&e))
 		}
 	}
 	return text.String()
 }
 
-func (s *script) message(c actorstest.Command) actors.Message {
+func (s *script) message(c scripttest.Command) actors.Message {
 	id, key := presence.RoomID(c.Args["room"]), model.RoomKey(max(1, c.Number("key")))
 	switch c.Verb {
 	case "serving", "lost", "draining", "paused":
@@ -60,13 +61,13 @@ func (s *script) message(c actorstest.Command) actors.Message {
 		if is.Instance = instance("a"); c.Verb != "paused" {
 			is.Phase, is.Until = registry.Serving, s.now.Add(30*time.Second)
 		}
-		return &actors.Stood{Standing: is}
+		return &protocol.Stood{Standing: is}
 	case "find":
-		return &actors.FindRoom{User: presence.UserID(c.Number("user")), Room: id, Key: key}
+		return &protocol.FindRoom{User: presence.UserID(c.Number("user")), Room: id, Key: key}
 	case "roll", "stopped":
-		m := &actors.Roll{Room: id, Key: key, Served: c.Verb == "roll"}
+		m := &protocol.Roll{Room: id, Key: key, Served: c.Verb == "roll"}
 		for _, n := range c.Numbers("peers") {
-			m.Peers = append(m.Peers, actors.RollPeer{Peer: model.PeerID(fmt.Sprint("p", n)), Guest: model.GuestID(fmt.Sprint("u", n)), Version: 1})
+			m.Peers = append(m.Peers, protocol.RollPeer{Peer: model.PeerID(fmt.Sprint("p", n)), Guest: model.GuestID(fmt.Sprint("u", n)), Version: 1})
 		}
 		return m
 	case "tick":
@@ -75,8 +76,8 @@ func (s *script) message(c actorstest.Command) actors.Message {
 	return s.done(c)
 }
 
-func (s *script) done(c actorstest.Command) *actors.Done {
-	m := &actors.Done{Command: s.core.asked}
+func (s *script) done(c scripttest.Command) *protocol.Done {
+	m := &protocol.Done{Command: s.core.asked}
 	require.NotNil(s.t, m.Command, "nothing to answer with %q", c.Verb)
 	switch _, pin := m.Command.(registry.Pin); {
 	case c.Verb == "failed":

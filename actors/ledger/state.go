@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
@@ -44,7 +45,7 @@ type State struct {
 	unseen   map[registry.Item]uint64 // epoch or version of the rows that the running scan has yet to find
 
 	until, lookAt, wake time.Time // no command before; the next look at the index; the next Tick
-	retire              *actors.Retire
+	retire              *protocol.Retire
 	quit                time.Time // of Retire
 }
 
@@ -55,8 +56,8 @@ type room struct {
 	pinned      bool                              // Redis has confirmed epoch, and no Release was planned since
 	finders     map[presence.UserID]model.RoomKey // users waiting for the result of Pin
 	heard       time.Time
-	peers       []actors.RollPeer // who is there
-	epoch       uint64            // of the tenure that Redis has; 0 = it has none
+	peers       []protocol.RollPeer // who is there
+	epoch       uint64              // of the tenure that Redis has; 0 = it has none
 	written     map[model.PeerID]entry
 	todo        []registry.Command // peer writes
 	due, urgent bool               // queued in State
@@ -78,23 +79,23 @@ var _ actors.Core = (*State)(nil)
 // Step handles one message.
 func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	switch m := m.(type) {
-	case *actors.Roll:
+	case *protocol.Roll:
 		s.onRoll(now, m, out)
-	case *actors.FindRoom:
+	case *protocol.FindRoom:
 		s.onFindRoom(now, m, out)
-	case *actors.Stood:
+	case *protocol.Stood:
 		s.onStood(now, &m.Standing, out)
-	case *actors.Done:
+	case *protocol.Done:
 		s.onDone(now, m, out)
-	case *actors.Retire:
+	case *protocol.Retire:
 		s.onRetire(now, m, out)
 	case *actors.Tick:
 		s.wake = time.Time{}
 		s.onTick(now, out)
-	case *actors.Inspect:
+	case *protocol.Inspect:
 		out.Reply(m.Ask, Snapshot{Rooms: len(s.rooms), Due: len(s.due) + len(s.urgent)})
 	default:
-		out.Count(actors.Unhandled, 1)
+		protocol.Count(out, protocol.Unhandled, 1)
 	}
 	s.proceed(now, out)
 }
@@ -102,7 +103,7 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 // Snapshot is how the ledger stands.
 type Snapshot struct{ Rooms, Due int }
 
-func (s *State) onRoll(now time.Time, m *actors.Roll, out *actors.Outbox) {
+func (s *State) onRoll(now time.Time, m *protocol.Roll, out *actors.Outbox) {
 	r := s.rooms[m.Room]
 	switch {
 	case !m.Served:
@@ -110,7 +111,7 @@ func (s *State) onRoll(now time.Time, m *actors.Roll, out *actors.Outbox) {
 			s.drop(m.Room, r, out)
 		}
 	case r != nil && m.Key < r.key: // the id was reused, so the sender's room no longer exists
-		out.Send(actors.Room(m.Key), &actors.CloseRoom{})
+		out.Send(protocol.Room(m.Key), &protocol.CloseRoom{})
 	case s.draining:
 		s.revoke(m.Room, m.Key, out)
 	default:
@@ -132,7 +133,7 @@ func (s *State) room(id presence.RoomID, key model.RoomKey, out *actors.Outbox) 
 	}
 	if key > r.key {
 		if r.served {
-			out.Send(actors.Room(r.key), &actors.CloseRoom{})
+			out.Send(protocol.Room(r.key), &protocol.CloseRoom{})
 		}
 		r.key = key
 	}
@@ -203,7 +204,7 @@ func (s *State) onStood(now time.Time, is *registry.Standing, out *actors.Outbox
 	s.grantAll(out)
 }
 
-func (s *State) onRetire(now time.Time, m *actors.Retire, out *actors.Outbox) {
+func (s *State) onRetire(now time.Time, m *protocol.Retire, out *actors.Outbox) {
 	s.retire, s.draining, s.quit, s.until = m, true, now.Add(farewell), time.Time{}
 	s.scanIndex()
 	if s.shared() {
@@ -244,7 +245,7 @@ func (s *State) proceed(now time.Time, out *actors.Outbox) {
 	}
 	if s.asked == nil && !now.Before(s.until) && s.standing.Serves(now) {
 		if s.asked = s.next(); s.asked != nil {
-			out.Do(s.asked)
+			protocol.Do(out, s.asked)
 		}
 	}
 	if s.retire != nil && (s.asked == nil && len(s.rooms)+len(s.rest)+len(s.index) == 0 || !now.Before(s.quit) || !s.standing.Serves(now)) {

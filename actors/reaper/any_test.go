@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
@@ -23,7 +24,7 @@ type chaos struct {
 	now   time.Time
 	redis presence.Millis
 	open  []registry.Command
-	past  []*actors.Done
+	past  []*protocol.Done
 	ended bool
 	life  registry.Life
 	rand  *rand.Rand
@@ -85,7 +86,7 @@ func (c *chaos) actOddly() {
 		}
 	case 4:
 		if len(c.open) > 0 {
-			c.step(&actors.Done{Command: c.open[c.n(len(c.open)-1)], Reply: c.reply(someCommands[c.n(len(someCommands)-1)])})
+			c.step(&protocol.Done{Command: c.open[c.n(len(c.open)-1)], Reply: c.reply(someCommands[c.n(len(someCommands)-1)])})
 		}
 	case 5:
 		c.stand(registry.Phase(c.n(4)))
@@ -97,10 +98,10 @@ func (c *chaos) actOddly() {
 		}
 	case 7:
 		if c.n(9) == 0 {
-			c.step(&actors.Retire{Ask: 1})
+			c.step(&protocol.Retire{Ask: 1})
 		}
 	case 8:
-		c.step(&actors.Done{Command: someCommands[c.n(len(someCommands)-1)]})
+		c.step(&protocol.Done{Command: someCommands[c.n(len(someCommands)-1)]})
 	default:
 		c.pass(time.Duration(c.n(8)) * time.Second)
 	}
@@ -113,7 +114,7 @@ func (c *chaos) pass(d time.Duration) {
 }
 
 func (c *chaos) stand(p registry.Phase) {
-	c.step(&actors.Stood{Standing: registry.Standing{Life: c.life, Phase: p, Lost: c.n(9) == 0}})
+	c.step(&protocol.Stood{Standing: registry.Standing{Life: c.life, Phase: p, Lost: c.n(9) == 0}})
 }
 
 // answer answers what was asked, most often well, or loses it.
@@ -124,9 +125,9 @@ func (c *chaos) answer() {
 	switch {
 	case c.odd() && c.n(1) == 0: // lost
 	case c.odd():
-		c.step(&actors.Done{Command: cmd, Err: registry.ErrUnreachable})
+		c.step(&protocol.Done{Command: cmd, Err: registry.ErrUnreachable})
 	default:
-		c.step(&actors.Done{Command: cmd, Reply: c.reply(cmd)})
+		c.step(&protocol.Done{Command: cmd, Reply: c.reply(cmd)})
 	}
 }
 
@@ -134,14 +135,14 @@ func (c *chaos) step(m actors.Message) {
 	if c.ended {
 		return
 	}
-	if d, ok := m.(*actors.Done); ok {
+	if d, ok := m.(*protocol.Done); ok {
 		c.past = append(c.past[max(0, len(c.past)-20):], d)
 	}
 	var out actors.Outbox
 	c.s.Step(c.now, m, &out)
 	for i := range out.Effects {
 		switch e := &out.Effects[i]; e.Kind {
-		case actors.Do:
+		case protocol.DoEffect:
 			c.check(e.Value.(registry.Command))
 			c.open = append(c.open, e.Value.(registry.Command))
 		case actors.Timer:
@@ -231,7 +232,7 @@ func (c *chaos) recover() {
 		for len(c.open) > 0 {
 			cmd := c.open[0]
 			c.open = c.open[1:]
-			c.step(&actors.Done{Command: cmd, Reply: c.well(cmd)})
+			c.step(&protocol.Done{Command: cmd, Reply: c.well(cmd)})
 		}
 		c.pass(time.Second)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
@@ -27,7 +28,7 @@ func newFlood(reply func(*flood, registry.Command) registry.Reply) *flood {
 	f := &flood{s: New(&cfg, rand.New(rand.NewPCG(1, 1))), now: time.Unix(1_800_000_000, 0)}
 	f.reply = func(c registry.Command) registry.Reply { return reply(f, c) }
 	f.step(&actors.Begin{})
-	f.step(&actors.Stood{Standing: registry.Standing{Life: someLife(1), Phase: registry.Serving}})
+	f.step(&protocol.Stood{Standing: registry.Standing{Life: someLife(1), Phase: registry.Serving}})
 	return f
 }
 
@@ -38,7 +39,7 @@ func (f *flood) step(m actors.Message) {
 		for i := range out.Effects {
 			if c, ok := out.Effects[i].Value.(registry.Command); ok {
 				if r := f.reply(c); r != nil {
-					queue = append(queue, &actors.Done{Command: c, Reply: r})
+					queue = append(queue, &protocol.Done{Command: c, Reply: r})
 				} else {
 					f.held = append(f.held, c)
 				}
@@ -218,13 +219,13 @@ func TestR2_trust(t *testing.T) {
 	})
 	began := f.now
 	f.now = f.now.Add(6 * time.Second)
-	f.step(&actors.Done{Command: f.held[0], Reply: registry.Done{Epoch: 1}})
+	f.step(&protocol.Done{Command: f.held[0], Reply: registry.Done{Epoch: 1}})
 	require.Equal(t, began.Add(f.s.cfg.Trust()), f.s.lease.until)
 	f.run(5)
 	require.IsType(t, registry.Renew{}, f.held[1])
 	began = f.now
 	f.now = f.now.Add(4 * time.Second)
-	f.step(&actors.Done{Command: f.held[1], Reply: registry.Done{}})
+	f.step(&protocol.Done{Command: f.held[1], Reply: registry.Done{}})
 	require.Equal(t, began.Add(f.s.cfg.Trust()), f.s.lease.until)
 
 	turn := &turn{State: f.s}
@@ -246,7 +247,7 @@ func TestR12_a_late_Look_is_remembered(t *testing.T) {
 	f.now = f.now.Add(f.s.cfg.patience())
 	f.step(&actors.Tick{})
 	slow = false
-	f.step(&actors.Done{Command: f.held[0], Reply: registry.View{On: true, Seen: []registry.Seen{{Life: someLife(3), Witness: registry.Dead}}}})
+	f.step(&protocol.Done{Command: f.held[0], Reply: registry.View{On: true, Seen: []registry.Seen{{Life: someLife(3), Witness: registry.Dead}}}})
 	_, ok := f.s.graveOf(someLife(3))
 	require.True(t, ok)
 	require.EqualValues(t, 1, f.s.counts.unasked)
@@ -263,9 +264,9 @@ func TestR14_answers_to_the_old_life(t *testing.T) {
 		}
 		return f.calm(c)
 	})
-	f.step(&actors.Stood{Standing: registry.Standing{Life: someLife(2), Phase: registry.Serving}})
+	f.step(&protocol.Stood{Standing: registry.Standing{Life: someLife(2), Phase: registry.Serving}})
 	require.Len(t, f.held, 1, "the List of the old life may still come")
-	f.step(&actors.Done{Command: f.held[0], Reply: registry.Listing{Now: 1}})
+	f.step(&protocol.Done{Command: f.held[0], Reply: registry.Listing{Now: 1}})
 	require.True(t, f.s.sample.at.IsZero())
 	require.Len(t, f.held, 2)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
@@ -58,7 +59,7 @@ type rig struct {
 
 	events   []event
 	trace    *strings.Builder // every effect; nil = only events
-	asked    []*actors.Done   // not delivered yet
+	asked    []*protocol.Done // not delivered yet
 	replies  []any
 	ops      map[string]int
 	stopped  bool
@@ -121,7 +122,7 @@ func (m *rig) begin() {
 }
 
 func (m *rig) stand(p registry.Phase, lost bool) {
-	m.step(&actors.Stood{Standing: registry.Standing{Life: life(m.self), Phase: p, Lost: lost}})
+	m.step(&protocol.Stood{Standing: registry.Standing{Life: life(m.self), Phase: p, Lost: lost}})
 }
 
 // run lets time pass in quarters of a second. Whoever beats does so every 5 s.
@@ -151,7 +152,7 @@ func (m *rig) step(msg actors.Message) {
 		queue = queue[1:]
 		if m.trace != nil {
 			for i := range out.Effects {
-				fmt.Fprintf(m.trace, "%v\n", &out.Effects[i])
+				fmt.Fprintf(m.trace, "%v\n", protocol.EffectText(&out.Effects[i]))
 			}
 		}
 		for i := range out.Effects {
@@ -162,7 +163,7 @@ func (m *rig) step(msg actors.Message) {
 				m.replies = append(m.replies, e.Value)
 			case actors.Stop:
 				m.stopped = true
-			case actors.Do:
+			case protocol.DoEffect:
 				if m.crashed() {
 					break
 				}
@@ -178,15 +179,15 @@ func kind(c registry.Command) string { return strings.TrimPrefix(fmt.Sprintf("%T
 
 func (m *rig) crashed() bool { return m.crash > 0 && m.commands >= m.crash }
 
-func (m *rig) answer(c registry.Command) *actors.Done {
+func (m *rig) answer(c registry.Command) *protocol.Done {
 	m.commands++
 	name := kind(c)
 	m.ops[name]++
 	reap, ok := c.(registry.Reap)
 	if m.broken[name] || m.broken["all"] || (ok && m.poison.Name != "" && reap.Instance == m.poison) {
-		return &actors.Done{Command: c, Err: errors.Join(registry.ErrUnreachable)}
+		return &protocol.Done{Command: c, Err: errors.Join(registry.ErrUnreachable)}
 	}
-	d := &actors.Done{Command: c, Reply: m.reply(c)}
+	d := &protocol.Done{Command: c, Reply: m.reply(c)}
 	switch {
 	case m.mute[name] || m.mute["all"]:
 		m.asked = append(m.asked, d)

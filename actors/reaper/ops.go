@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 )
 
@@ -48,7 +48,7 @@ func (t *turn) free(s slot) bool {
 // do begins a command.
 func (t *turn) do(s slot, c registry.Command) {
 	t.ops = append(t.ops, op{slot: s, command: c, at: t.now})
-	t.out.Do(c)
+	protocol.Do(t.out, c)
 }
 
 // giveUp stops waiting for what did not come. Its slot stays taken as long again,
@@ -83,7 +83,7 @@ func (t *turn) abandoned() []op {
 }
 
 // onDone matches an answer to the command under way.
-func (t *turn) onDone(m *actors.Done) {
+func (t *turn) onDone(m *protocol.Done) {
 	for i := range t.ops {
 		if !reflect.DeepEqual(t.ops[i].command, m.Command) {
 			continue
@@ -105,7 +105,7 @@ func (t *turn) onDone(m *actors.Done) {
 
 // onLate takes from an answer that was given up what would be lost otherwise:
 // deaths, which gossip shows once.
-func (t *turn) onLate(_ op, m *actors.Done) {
+func (t *turn) onLate(_ op, m *protocol.Done) {
 	t.counts.unasked++
 	if v, ok := m.Reply.(registry.View); ok {
 		t.remember(v.Seen)

@@ -10,11 +10,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
+	"github.com/kith-nearby/kith/internal/testkit/scripttest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -24,7 +24,7 @@ var rewrite = flag.Bool("rewrite", false, "write what the scripts answer into te
 // it what the reaper asked for meanwhile, at what time and how often. A line that
 // begins with = starts a new cluster.
 func TestScripts(t *testing.T) {
-	actorstest.RunScripts(t, *rewrite, beginScript)
+	scripttest.Run(t, *rewrite, beginScript)
 }
 
 func beginScript(t *testing.T) func(string) string {
@@ -183,7 +183,7 @@ func (m *rig) scriptRare(t *testing.T, verb string, args []string, answer *strin
 	case "lost":
 		m.stand(registry.Serving, true)
 	case "retire":
-		m.step(&actors.Retire{Ask: 9})
+		m.step(&protocol.Retire{Ask: 9})
 		fmt.Fprintf(answer, "replies %v stopped %t\n", m.replies, m.stopped)
 	case "room": // "room r1 A#1|nobody"
 		st := &registry.Stamp{Room: presence.RoomID(args[0]), Released: m.time()}
@@ -215,7 +215,7 @@ func (m *rig) fill(t *testing.T, owner model.Instance, rooms, peers string) {
 
 func (m *rig) snapshot() *reaper.Snapshot {
 	m.replies = nil
-	m.step(&actors.Inspect{Ask: 1})
+	m.step(&protocol.Inspect{Ask: 1})
 	return m.replies[0].(*reaper.Snapshot)
 }
 

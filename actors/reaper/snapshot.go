@@ -3,7 +3,7 @@ package reaper
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 )
@@ -118,7 +118,7 @@ func (c *counts) copy() Counts {
 }
 
 // onInspect answers with a Snapshot.
-func (t *turn) onInspect(m *actors.Inspect) {
+func (t *turn) onInspect(m *protocol.Inspect) {
 	s := &Snapshot{
 		Now: t.wall, Instance: t.stood.Instance, Leading: t.lease.leading, Term: t.lease.term, Trust: t.wallTime(t.lease.until),
 		Holder: t.lease.holder, Complete: t.complete, Grace: t.wallTime(t.grace), Good: t.wallTime(t.cycle.good),

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 )
@@ -76,18 +77,18 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	switch m := m.(type) {
 	case *actors.Begin:
 		t.begun = true
-	case *actors.Stood:
+	case *protocol.Stood:
 		t.onStood(m)
-	case *actors.Done:
+	case *protocol.Done:
 		t.onDone(m)
 	case *actors.Tick:
 		t.wakeAt = time.Time{}
-	case *actors.Retire:
+	case *protocol.Retire:
 		t.onRetire(m)
-	case *actors.Inspect:
+	case *protocol.Inspect:
 		t.onInspect(m)
 	default:
-		out.Count(actors.Unhandled, 1)
+		protocol.Count(out, protocol.Unhandled, 1)
 	}
 	t.proceed()
 }
@@ -154,7 +155,7 @@ func (t *turn) rearm() {
 func (s *State) serving() bool { return s.stood.Phase == registry.Serving && s.stood.Name != "" }
 
 // onStood takes in how the instance stands. Another life begins with nothing.
-func (t *turn) onStood(m *actors.Stood) {
+func (t *turn) onStood(m *protocol.Stood) {
 	was := t.stood
 	t.stood = m.Standing
 	if was.Life != t.stood.Life {
@@ -176,7 +177,7 @@ func (t *turn) onStood(m *actors.Stood) {
 }
 
 // onRetire begins to give back the lease.
-func (t *turn) onRetire(m *actors.Retire) {
+func (t *turn) onRetire(m *protocol.Retire) {
 	if t.asks == nil {
 		t.stepDown(true)
 		t.leave = t.now.Add(t.cfg.patience())

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/domain/roompos"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -84,15 +84,15 @@ func (t *turn) doubtful(m *model.RoomMember) bool {
 // readMembers starts a reading of those who have changed or are entering, now or after the current one.
 func (t *turn) readMembers() {
 	if t.reread = true; !t.suspended {
-		t.read(actors.ReadMembers)
+		t.read(protocol.ReadMembers)
 	}
 }
 
 // beginReading returns the request for a reading. Each covers the members who have changed, and
 // what entering peers may see.
-func (t *turn) beginReading(what actors.Wish) *actors.RoomWish {
+func (t *turn) beginReading(what protocol.Wish) *protocol.RoomWish {
 	t.readings++
-	w := &actors.RoomWish{What: what, Members: slices.Sorted(maps.Keys(t.changed))}
+	w := &protocol.RoomWish{What: what, Members: slices.Sorted(maps.Keys(t.changed))}
 	if t.reread = false; t.room == nil || !t.room.Keep {
 		return w
 	}
@@ -100,14 +100,14 @@ func (t *turn) beginReading(what actors.Wish) *actors.RoomWish {
 		switch {
 		case p.entering && t.applied <= p.arrived:
 			w.Viewers = append(w.Viewers, p.stay.User)
-		case !p.entering && p.kept == nil && what == actors.ReadRoster:
+		case !p.entering && p.kept == nil && what == protocol.ReadRoster:
 			put(&w.Visits, p.stay.User, p.stay.Visit)
 		}
 	}
 	return w
 }
 
-func (t *turn) onWithdrawn(m *actors.Withdrawn) {
+func (t *turn) onWithdrawn(m *protocol.Withdrawn) {
 	t.noteChange(m.User)
 	delete(t.fresh, m.User)
 	if p := t.by[m.User]; p == nil || p.entering || p.kept != nil {
@@ -143,7 +143,7 @@ func (t *turn) expireAbsent() {
 }
 
 // onMembers applies the reading with this number.
-func (t *turn) onMembers(answer *actors.Consulted, reading uint64) {
+func (t *turn) onMembers(answer *protocol.Consulted, reading uint64) {
 	maps.DeleteFunc(t.changed, func(_ presence.UserID, at uint64) bool { return at < reading })
 	unread := make(map[presence.UserID]int, len(t.away))
 	for i, m := range t.away {
@@ -182,9 +182,9 @@ func (t *turn) onMembers(answer *actors.Consulted, reading uint64) {
 }
 
 // onUnread handles an entry that a reading lacks.
-func (t *turn) onUnread(m *model.RoomMember, answer *actors.Consulted) {
+func (t *turn) onUnread(m *model.RoomMember, answer *protocol.Consulted) {
 	named := slices.Contains(answer.Wish.Members, m.User)
-	if !named && answer.Wish.What == actors.ReadMembers {
+	if !named && answer.Wish.What == protocol.ReadMembers {
 		return
 	}
 	switch i := t.find(m.User); {

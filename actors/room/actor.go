@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -65,12 +66,12 @@ func (t *turn) appSaid(said *presence.RoomMessage) {
 }
 
 // signalApp passes on a signal whose receiver is an actor.
-func (t *turn) signalApp(from *peer, m *actors.Signal) actors.Refusal {
+func (t *turn) signalApp(from *peer, m *protocol.Signal) protocol.Refusal {
 	switch {
 	case string(m.To) != roomactor.SenderPrefix+t.room.Kind:
-		return actors.NotThere
+		return protocol.NotThere
 	case t.app == nil: // this node lacks the kind
-		return actors.NotNow
+		return protocol.NotNow
 	}
 	return t.app.Signal(t.now, from.stay.Public, m.Data)
 }
@@ -135,8 +136,8 @@ func (t *turn) onWake(m *roomactor.Wake) bool {
 	}
 	// The sender has the kind, and this node does not. The peers are not told yet, or the first
 	// of them would pin the room here again.
-	t.refuseAll(actors.NotNow)
-	t.out.Send(actors.Ledger, &actors.Roll{Room: t.id, Key: t.key})
+	t.refuseAll(protocol.NotNow)
+	t.out.Send(protocol.Ledger, &protocol.Roll{Room: t.id, Key: t.key})
 	t.yielding = true
 	t.out.Timer(t.clock.Add(yieldFor))
 	return false
@@ -147,7 +148,7 @@ func (t *turn) yield(m actors.Message) {
 	if _, ok := m.(*roomactor.Wake); ok && t.out.Asker != 0 {
 		t.out.Reply(t.out.Asker, false)
 	}
-	t.refuse(m, actors.NotNow)
+	t.refuse(m, protocol.NotNow)
 	if _, ok := m.(*actors.Tick); ok {
 		t.vacate()
 	}
@@ -175,7 +176,7 @@ func (t *appTurn) Positions(visit func(presence.PublicID, *presence.Position)) {
 	}
 }
 
-func (t *appTurn) CheckTenure() { t.read(actors.ReadRoster) }
+func (t *appTurn) CheckTenure() { t.read(protocol.ReadRoster) }
 
 func (t *appTurn) Until() presence.Millis { return t.room.Until }
 
@@ -208,14 +209,14 @@ func (t *appTurn) Members() (all []presence.RoomPeer) {
 func (t *appTurn) Post(s actors.RoomSendAbout) {
 	if s.To == "" {
 		said := &presence.RoomMessage{User: t.app.sender, Name: t.room.Kind, TS: t.now, Text: s.Text, Data: s.Data, Key: s.Key, About: s.Users}
-		t.post(said, &actors.Say{}) // without a user, so that the answer goes to the Driver
+		t.post(said, &protocol.Say{}) // without a user, so that the answer goes to the Driver
 		return
 	}
 	i := slices.IndexFunc(t.peers, func(p *peer) bool { return p.stay.Public == s.To && !p.entering })
 	if i < 0 {
-		t.app.Posted(t.clock, actors.NotThere, t.out)
+		t.app.Posted(t.clock, protocol.NotThere, t.out)
 		return
 	}
 	t.tell(t.peers[i], &model.RoomNews{Event: model.RoomSignal, User: t.app.sender, Data: s.Data}, 0)
-	t.app.Posted(t.clock, actors.NotRefused, t.out)
+	t.app.Posted(t.clock, protocol.NotRefused, t.out)
 }

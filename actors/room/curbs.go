@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/domain/visibility"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -20,7 +20,7 @@ func (all shares) equal(other shares) bool {
 
 // of returns which form of s may be shown. The results for several lists cannot be combined: the
 // area is older than the exact position, so a curb that allows the latter may forbid the former.
-func (all shares) of(s actors.Shown, now presence.Millis) presence.Mode {
+func (all shares) of(s protocol.Shown, now presence.Millis) presence.Mode {
 	allowed := func(p *presence.Position) presence.Mode {
 		taken := now
 		if p != nil {
@@ -52,10 +52,10 @@ func (t *turn) readCurbs(p *peer) {
 	p.reading, p.again = true, false
 	t.curbReads++
 	p.read = t.curbReads
-	t.out.Consult(&actors.RoomWish{What: actors.ReadCurbs, User: p.stay.User, Visit: p.stay.Visit})
+	protocol.Consult(t.out, &protocol.RoomWish{What: protocol.ReadCurbs, User: p.stay.User, Visit: p.stay.Visit})
 }
 
-func (t *turn) onCurbsChanged(m *actors.CurbsChanged) {
+func (t *turn) onCurbsChanged(m *protocol.CurbsChanged) {
 	if p := t.by[m.User]; p != nil {
 		p.reviews = m.Reviews
 		t.readCurbs(p)
@@ -63,7 +63,7 @@ func (t *turn) onCurbsChanged(m *actors.CurbsChanged) {
 }
 
 // onCurbs takes in what lies between somebody and the others.
-func (t *turn) onCurbs(m *actors.Consulted) {
+func (t *turn) onCurbs(m *protocol.Consulted) {
 	p := t.by[m.Wish.User]
 	if p == nil || !p.reading {
 		return
@@ -107,7 +107,7 @@ func (t *turn) onCurbs(m *actors.Consulted) {
 type pair struct{ viewer, of *peer }
 
 // curb replaces what lies between p and the others, and returns the pairs that changed.
-func (t *turn) curb(p *peer, m *actors.Consulted) (changed []pair) {
+func (t *turn) curb(p *peer, m *protocol.Consulted) (changed []pair) {
 	blocked := shares{{Mode: presence.None}}
 	read := map[pair]shares{}
 	for _, c := range m.Curbs {

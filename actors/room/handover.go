@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
@@ -58,7 +59,7 @@ func (t *turn) beginHandover() bool {
 	to, found := kinds.Elsewhere(t.room.Kind, t.key)
 	if found {
 		t.handover.to = to
-		t.refuseAll(actors.NotNow)
+		t.refuseAll(protocol.NotNow)
 		t.wakeSuccessor()
 	} else if !t.handover.reported {
 		t.handover.reported = true
@@ -69,10 +70,10 @@ func (t *turn) beginHandover() bool {
 
 // wakeSuccessor also releases the pin, which a user of this node may have taken again.
 func (t *turn) wakeSuccessor() {
-	successor := actors.Room(t.key)
+	successor := protocol.Room(t.key)
 	successor.Node = t.handover.to
 	t.handover.wakes++
-	t.out.Send(actors.Ledger, &actors.Roll{Room: t.id, Key: t.key})
+	t.out.Send(protocol.Ledger, &protocol.Roll{Room: t.id, Key: t.key})
 	t.out.Start(successor, &roomactor.Wake{Room: t.id})
 	t.out.Timer(t.clock.Add(handoverPause))
 }

@@ -3,7 +3,7 @@ package room
 import (
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -23,13 +23,13 @@ type journal struct {
 
 // asker is a Say that is answered when message n is durable.
 type asker struct {
-	say *actors.Say
+	say *protocol.Say
 	n   uint64
 }
 
 // post numbers a message and publishes it, in a room with Keep once it is durable. It answers by,
 // which may be nil.
-func (t *turn) post(said *presence.RoomMessage, by *actors.Say) {
+func (t *turn) post(said *presence.RoomMessage, by *protocol.Say) {
 	repeats := func(m *presence.RoomMessage) bool { return m.Key == said.Key && m.User == said.User }
 	if said.Key != "" {
 		for _, list := range [...][]*presence.RoomMessage{t.messages, t.unsaved} {
@@ -41,7 +41,7 @@ func (t *turn) post(said *presence.RoomMessage, by *actors.Say) {
 	}
 	if t.failing || len(t.unsaved) >= maxUnsaved {
 		if by != nil {
-			t.refuse(by, actors.NotNow)
+			t.refuse(by, protocol.NotNow)
 		}
 		return
 	}
@@ -56,13 +56,13 @@ func (t *turn) post(said *presence.RoomMessage, by *actors.Say) {
 }
 
 // await answers a Say once message n has been published.
-func (t *turn) await(by *actors.Say, n uint64) {
+func (t *turn) await(by *protocol.Say, n uint64) {
 	switch {
 	case by == nil:
 	case n <= t.n:
-		t.answer(by.User, by.Node, by.Ask, actors.RoomAnswer{N: n})
+		t.answer(by.User, by.Node, by.Ask, protocol.RoomAnswer{N: n})
 	case len(t.askers) >= 2*maxUnsaved:
-		t.refuse(by, actors.NotNow)
+		t.refuse(by, protocol.NotNow)
 	default:
 		t.askers = append(t.askers, asker{by, n})
 	}
@@ -76,18 +76,18 @@ func (t *turn) saveMessages() {
 	batch := slices.Clone(t.unsaved[:min(len(t.unsaved), MaxMessages)])
 	all := slices.Concat(t.messages, batch)
 	first, _ := roomactor.FirstKept(all, sizeOf(all))
-	t.out.Consult(&actors.RoomWish{What: actors.SaveMessages, Tenure: t.tenure, Messages: batch, Oldest: all[first].N})
+	protocol.Consult(t.out, &protocol.RoomWish{What: protocol.SaveMessages, Tenure: t.tenure, Messages: batch, Oldest: all[first].N})
 }
 
 // onMessagesSaved reports whether the room goes on.
-func (t *turn) onMessagesSaved(m *actors.Consulted) bool {
+func (t *turn) onMessagesSaved(m *protocol.Consulted) bool {
 	t.saving = false
 	switch {
 	case m.Gone:
 		return t.gone()
 	case m.Err != nil, t.suspended:
 		t.failing = true
-		t.refuseAskers(actors.NotNow)
+		t.refuseAskers(protocol.NotNow)
 		t.storeFailed()
 		return true
 	case m.Tenure != t.tenure:
@@ -111,7 +111,7 @@ func (t *turn) onMessagesSaved(m *actors.Consulted) bool {
 	return true
 }
 
-func (t *turn) refuseAskers(why actors.Refusal) {
+func (t *turn) refuseAskers(why protocol.Refusal) {
 	for _, a := range t.askers {
 		t.refuse(a.say, why)
 	}

@@ -3,7 +3,7 @@ package room
 import (
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/domain/roompos"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -23,7 +23,7 @@ func (t *turn) seesKept(viewer, p *peer) *presence.Position {
 // storedMode applies the viewer's curbs, and the one that was read with m, to the position of m.
 func (t *turn) storedMode(viewer *peer, m *model.RoomMember) presence.Mode {
 	all := append(shares{{Mode: m.Curbs[viewer.stay.User]}}, viewer.curbs[m.User]...)
-	return all.of(actors.Shown(storedPair(m)), t.now)
+	return all.of(protocol.Shown(storedPair(m)), t.now)
 }
 
 // takeKept removes a peer who enters from the absent.
@@ -38,7 +38,7 @@ func (t *turn) takeKept(p *peer) {
 // dropKept ends the use of the stored position once it is not the newest. After a failed reading,
 // a peer without any position waits for the next one.
 func (t *turn) dropKept(p *peer) {
-	awaited := p.told == actors.Shown{} && t.doubtful(p.kept)
+	awaited := p.told == protocol.Shown{} && t.doubtful(p.kept)
 	if !awaited && !storedPair(p.kept).NewerThan(roompos.Pair(p.told)) {
 		p.kept = nil
 		t.release(p.stay.User)
@@ -47,7 +47,7 @@ func (t *turn) dropKept(p *peer) {
 
 // keepAcrossVisits keeps the position of a peer whose new session does not know it, as after the
 // death of the user's node. The store has to confirm it.
-func (t *turn) keepAcrossVisits(p *peer, m *actors.Enter) {
+func (t *turn) keepAcrossVisits(p *peer, m *protocol.Enter) {
 	if m.Stay.Visit <= p.stay.Visit || !m.Stay.Kept() || m.Stay.Hidden || p.entering || p.kept != nil {
 		return
 	}

@@ -3,7 +3,7 @@ package room
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -22,13 +22,13 @@ func (t *turn) granted() bool { return !t.cfg.Shared || !registry.Reached(t.cloc
 // requestGrant asks the ledger for the pin, once the room's id is known.
 func (t *turn) requestGrant(id presence.RoomID) {
 	if t.cfg.Shared && t.grantBy == 0 {
-		t.id, t.grantBy = id, t.now+millis(actors.RoomPatience)
+		t.id, t.grantBy = id, t.now+millis(protocol.RoomPatience)
 		t.changedPeers()
 	}
 }
 
 // onGrant reports whether the room goes on.
-func (t *turn) onGrant(m *actors.Grant) bool {
+func (t *turn) onGrant(m *protocol.Grant) bool {
 	if t.id = m.Room; t.leaving || m.Revoked {
 		return t.leaving || t.onRevoked()
 	}
@@ -46,7 +46,7 @@ func (t *turn) suspend() {
 	t.outdated = t.reading
 	if !t.suspended {
 		t.suspended = true
-		t.refuseAll(actors.NotNow)
+		t.refuseAll(protocol.NotNow)
 		t.changedPeers()
 	}
 }
@@ -64,10 +64,10 @@ func (t *turn) vacate() bool {
 		t.greet(p.stay.User, p.node)
 	}
 	for _, m := range t.waiting {
-		if m, ok := m.(*actors.Enter); ok {
+		if m, ok := m.(*protocol.Enter); ok {
 			t.greet(m.Stay.User, m.Node)
 		}
 	}
-	t.refuseAll(actors.NotNow)
+	t.refuseAll(protocol.NotNow)
 	return t.stop()
 }

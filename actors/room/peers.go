@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -13,8 +14,8 @@ import (
 type peer struct {
 	stay     model.Stay
 	came     uint64                     // the visit that began it
-	shown    actors.Shown               // where they are now
-	told     actors.Shown               // and what of it the others were told
+	shown    protocol.Shown             // where they are now
+	told     protocol.Shown             // and what of it the others were told
 	curbs    map[presence.UserID]shares // how others share with them, if that is less than exact
 	entering bool                       // nobody knows of them yet: what lies between them and the others is being read
 	reading  bool                       // it is
@@ -39,7 +40,7 @@ type peer struct {
 }
 
 // onEnter lets somebody in, or shows them the room again.
-func (t *turn) onEnter(m *actors.Enter) {
+func (t *turn) onEnter(m *protocol.Enter) {
 	p := t.by[m.Stay.User]
 	switch {
 	case t.suspended: // without a confirmation the user looks for another owner
@@ -84,18 +85,18 @@ func (t *turn) onEnter(m *actors.Enter) {
 // confirm answers the latest Enter.
 func (t *turn) confirm(p *peer) {
 	if p.seq != 0 {
-		t.out.Send(actors.UserAt(p.stay.User, p.node), &actors.Seated{Room: t.key, Tenure: t.tenure, Seq: p.seq, Sent: p.sent})
+		t.out.Send(protocol.UserAt(p.stay.User, p.node), &protocol.Seated{Room: t.key, Tenure: t.tenure, Seq: p.seq, Sent: p.sent})
 	}
 }
 
 // greet asks a user to find the room's owner and enter again.
 func (t *turn) greet(user presence.UserID, node mesh.Node) {
-	t.out.Send(actors.UserAt(user, node), &actors.Greet{Room: t.key})
+	t.out.Send(protocol.UserAt(user, node), &protocol.Greet{Room: t.key})
 }
 
 // turnAway removes a peer whom the store does not admit.
 func (t *turn) turnAway(p *peer, full bool) {
-	part := &actors.Part{User: p.stay.User, Visit: p.stay.Visit, Why: presence.WhyKicked}
+	part := &protocol.Part{User: p.stay.User, Visit: p.stay.Visit, Why: presence.WhyKicked}
 	switch {
 	case full:
 		part.Why = presence.WhyOffline
@@ -139,7 +140,7 @@ func (t *turn) enter(p *peer) {
 }
 
 // onPart takes somebody out.
-func (t *turn) onPart(m *actors.Part) {
+func (t *turn) onPart(m *protocol.Part) {
 	p := t.by[m.User]
 	if i := t.find(m.User); i >= 0 && m.Why != presence.WhyOffline && m.Visit >= t.away[i].Visit {
 		t.noteChange(m.User)
@@ -194,7 +195,7 @@ func (t *turn) remove(p *peer) {
 		delete(o.curbs, p.stay.User)
 	}
 	for _, m := range p.held {
-		t.refuse(m, actors.NotThere)
+		t.refuse(m, protocol.NotThere)
 	}
 	t.changedPeers()
 }

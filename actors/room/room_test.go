@@ -8,30 +8,31 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // stand returns a room with one peer, ann, and how to send it a message. The answers come
 // back.
-func stand(t *testing.T) (*State, func(actors.Message) []actors.RoomAnswer) {
+func stand(t *testing.T) (*State, func(actors.Message) []protocol.RoomAnswer) {
 	cfg := Default()
 	s := New(&cfg, 1)
 	now := time.UnixMilli(1_760_000_000_000)
-	step := func(m actors.Message) (answers []actors.RoomAnswer) {
+	step := func(m actors.Message) (answers []protocol.RoomAnswer) {
 		var out actors.Outbox
 		s.Step(now, m, &out)
 		for _, e := range out.Effects {
-			if a, ok := e.Value.(actors.RoomAnswer); ok {
+			if a, ok := e.Value.(protocol.RoomAnswer); ok {
 				answers = append(answers, a)
 			}
 		}
 		return answers
 	}
 	room := &model.Room{Key: 1, ID: "r", Until: presence.Millis(now.Add(time.Hour).UnixMilli())}
-	step(&actors.Consulted{Wish: &actors.RoomWish{What: actors.ServeRoom}, Room: room, Tenure: 1})
-	step(&actors.Enter{Stay: model.Stay{Room: 1, ID: "r", User: 7, Public: "ann", Visit: 1}})
-	step(&actors.Consulted{Wish: &actors.RoomWish{What: actors.ReadCurbs, User: 7}})
+	step(&protocol.Consulted{Wish: &protocol.RoomWish{What: protocol.ServeRoom}, Room: room, Tenure: 1})
+	step(&protocol.Enter{Stay: model.Stay{Room: 1, ID: "r", User: 7, Public: "ann", Visit: 1}})
+	step(&protocol.Consulted{Wish: &protocol.RoomWish{What: protocol.ReadCurbs, User: 7}})
 	require.Len(t, s.peers, 1)
 	return s, step
 }
@@ -41,10 +42,10 @@ func TestSpend(t *testing.T) {
 	_, step := stand(t)
 	said := func(size int) (n int) {
 		for {
-			a := step(&actors.Signal{Ask: 1, User: 7, Room: "r", To: "ann", Data: []byte(strings.Repeat("x", size))})
+			a := step(&protocol.Signal{Ask: 1, User: 7, Room: "r", To: "ann", Data: []byte(strings.Repeat("x", size))})
 			require.Len(t, a, 1)
-			if a[0].Refusal != actors.NotRefused {
-				require.Equal(t, actors.TooOften, a[0].Refusal)
+			if a[0].Refusal != protocol.NotRefused {
+				require.Equal(t, protocol.TooOften, a[0].Refusal)
 				return n
 			}
 			n++
@@ -57,12 +58,12 @@ func TestSpend(t *testing.T) {
 
 func TestForget(t *testing.T) {
 	s, step := stand(t)
-	step(&actors.Say{Ask: 1, User: 7, Room: "r", Text: "hello"})
+	step(&protocol.Say{Ask: 1, User: 7, Room: "r", Text: "hello"})
 	require.Len(t, s.messages, 1)
-	step(&actors.Part{User: 7, Visit: 1, Why: presence.WhyLeft})
-	step(&actors.Forget{User: "bob"})
+	step(&protocol.Part{User: 7, Visit: 1, Why: presence.WhyLeft})
+	step(&protocol.Forget{User: "bob"})
 	require.Len(t, s.messages, 1)
-	step(&actors.Forget{User: "ann"})
+	step(&protocol.Forget{User: "ann"})
 	require.Empty(t, s.messages)
 	require.Zero(t, s.bytes)
 }

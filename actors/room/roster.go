@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -31,34 +31,34 @@ type visit struct {
 
 func (t *turn) startChecks() {
 	if t.cfg.Silence > 0 {
-		t.checkAt = t.now + millis(actors.RoomCheck)
+		t.checkAt = t.now + millis(protocol.RoomCheck)
 	}
 }
 
-func (t *turn) read(what actors.Wish) {
+func (t *turn) read(what protocol.Wish) {
 	if t.reading {
-		t.due = t.due || t.partial && what == actors.ReadRoster
+		t.due = t.due || t.partial && what == protocol.ReadRoster
 		return
 	}
-	if t.due && what == actors.ReadMembers {
-		what = actors.ReadRoster
+	if t.due && what == protocol.ReadMembers {
+		what = protocol.ReadRoster
 	}
-	t.reading, t.partial, t.outdated, t.due = true, what == actors.ReadMembers, false, false
-	t.out.Consult(t.beginReading(what))
+	t.reading, t.partial, t.outdated, t.due = true, what == protocol.ReadMembers, false, false
+	protocol.Consult(t.out, t.beginReading(what))
 }
 
 // onResync has all members read soon, and before anybody enters: a Withdrawn may have been lost.
 func (t *turn) onResync() { t.rereadIn, t.due = 0, true }
 
 // checksIn is the number of checks that cover d.
-func checksIn(d time.Duration) int { return int((d + actors.RoomCheck - 1) / actors.RoomCheck) }
+func checksIn(d time.Duration) int { return int((d + protocol.RoomCheck - 1) / protocol.RoomCheck) }
 
 // check expires silent peers and rereads the store, if it is time.
 func (t *turn) check() {
 	if t.checkAt == 0 || t.now < t.checkAt {
 		return
 	}
-	t.checkAt = t.now + millis(actors.RoomCheck)
+	t.checkAt = t.now + millis(protocol.RoomCheck)
 	if t.suspended {
 		t.checkSuspended()
 		return
@@ -66,18 +66,18 @@ func (t *turn) check() {
 	t.checks++
 	for _, p := range slices.Clone(t.peers) {
 		if p.missed >= checksIn(t.cfg.Silence) {
-			t.onPart(&actors.Part{User: p.stay.User, Visit: p.stay.Visit, Why: presence.WhyOffline})
+			t.onPart(&protocol.Part{User: p.stay.User, Visit: p.stay.Visit, Why: presence.WhyOffline})
 		}
 		p.missed++
 	}
 	if t.rereadIn--; t.rereadIn <= 0 {
 		t.rereadIn = rereadEvery
-		t.read(actors.ReadRoster)
+		t.read(protocol.ReadRoster)
 	}
 }
 
 // onRoster applies the changes that the room was not told of, and reports whether it goes on.
-func (t *turn) onRoster(m *actors.Consulted) bool {
+func (t *turn) onRoster(m *protocol.Consulted) bool {
 	t.reading = false
 	switch {
 	case m.Gone:
@@ -107,7 +107,7 @@ func (t *turn) onRoster(m *actors.Consulted) bool {
 	if t.suspended {
 		t.resume()
 	}
-	t.onRoomChanged(&actors.RoomChanged{Room: m.Room})
+	t.onRoomChanged(&protocol.RoomChanged{Room: m.Room})
 	t.onMembers(m, reading)
 	t.endMissing(m.Present)
 	t.reviewLimits()

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
@@ -16,14 +17,14 @@ func (t *turn) speaker(user presence.UserID, node mesh.Node, m actors.Message) *
 	p := t.by[user]
 	switch {
 	case t.suspended:
-		t.refuse(m, actors.NotNow)
+		t.refuse(m, protocol.NotNow)
 	case p == nil:
-		t.refuse(m, actors.NotNow) // their actor says that they are: this one has lost it
+		t.refuse(m, protocol.NotNow) // their actor says that they are: this one has lost it
 		t.greet(user, node)
 	case p.entering && len(p.held) < t.cfg.Burst:
 		p.held = append(p.held, m)
 	case p.entering || !t.spend(p, m):
-		t.refuse(m, actors.TooOften)
+		t.refuse(m, protocol.TooOften)
 	default:
 		return p
 	}
@@ -58,15 +59,15 @@ func (a *allowance) take(now presence.Millis, perS float64, burst int, units flo
 // spend takes m from what p may write.
 func (t *turn) spend(p *peer, m actors.Message) bool {
 	switch m := m.(type) {
-	case *actors.Say:
+	case *protocol.Say:
 		return p.messages.take(t.now, t.cfg.PerS, t.cfg.Burst, float64(len(m.Text)+len(m.Data))/messageUnit)
-	case *actors.Signal:
+	case *protocol.Signal:
 		return p.signals.take(t.now, signalRate*t.cfg.PerS, signalBurst*t.cfg.Burst, float64(len(m.Data))/signalUnit)
 	}
 	return false
 }
 
-func (t *turn) onSay(m *actors.Say) {
+func (t *turn) onSay(m *protocol.Say) {
 	p := t.speaker(m.User, m.Node, m)
 	if p == nil {
 		return
@@ -97,7 +98,7 @@ func sizeOf(all []*presence.RoomMessage) (bytes int) {
 }
 
 // onForget drops the messages of an erased or kicked user, and an erased user's entry among the absent.
-func (t *turn) onForget(m *actors.Forget) {
+func (t *turn) onForget(m *protocol.Forget) {
 	wrote := func(said *presence.RoomMessage) bool { return said.User == m.User }
 	if m.Kicked {
 		t.retract(wrote)
@@ -135,20 +136,20 @@ func (t *turn) dropMessages(matches func(*presence.RoomMessage) bool) {
 }
 
 // onSignal passes something on to one peer.
-func (t *turn) onSignal(m *actors.Signal) {
+func (t *turn) onSignal(m *protocol.Signal) {
 	p := t.speaker(m.User, m.Node, m)
 	if p == nil {
 		return
 	}
 	if roomactor.IsActor(m.To) {
-		t.answer(m.User, m.Node, m.Ask, actors.RoomAnswer{Refusal: t.signalApp(p, m)})
+		t.answer(m.User, m.Node, m.Ask, protocol.RoomAnswer{Refusal: t.signalApp(p, m)})
 		return
 	}
 	i := slices.IndexFunc(t.peers, func(o *peer) bool { return o.stay.Public == m.To && !o.entering })
 	if i < 0 {
-		t.refuse(m, actors.NotThere)
+		t.refuse(m, protocol.NotThere)
 		return
 	}
 	t.tell(t.peers[i], &model.RoomNews{Event: model.RoomSignal, User: p.stay.Public, Data: m.Data}, 0)
-	t.answer(m.User, m.Node, m.Ask, actors.RoomAnswer{})
+	t.answer(m.User, m.Node, m.Ask, protocol.RoomAnswer{})
 }

@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/testkit/scripttest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -22,7 +23,7 @@ var rewrite = flag.Bool("rewrite", false, "update the scripts with the actual ou
 // TestScripts runs testdata/*.txt. User N lives at node N-1, so user 1 is local. Timers
 // fire by themselves as time passes. A position is written as one number.
 func TestScripts(t *testing.T) {
-	actorstest.RunScripts(t, *rewrite, func(t *testing.T) func(string) string {
+	scripttest.Run(t, *rewrite, func(t *testing.T) func(string) string {
 		s := &script{t: t, cfg: Default(), now: time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)}
 		s.cfg.Pace, s.cfg.Silence, s.cfg.Absence = 0, 15*time.Second, 10*time.Second
 		s.room = &model.Room{Key: 1, ID: "r", Until: presence.Millis(s.now.Add(time.Hour).UnixMilli())}
@@ -37,13 +38,13 @@ type script struct {
 	room      *model.Room
 	core      *State
 	now, wake time.Time
-	saving    *actors.RoomWish // the latest SaveMessages
-	reading   *actors.RoomWish // the latest ReadRoster or ReadMembers
+	saving    *protocol.RoomWish // the latest SaveMessages
+	reading   *protocol.RoomWish // the latest ReadRoster or ReadMembers
 	output    strings.Builder
 }
 
 func (s *script) execute(line string) string {
-	c := actorstest.ParseCommand(s.t, line)
+	c := scripttest.ParseCommand(s.t, line)
 	s.output.Reset()
 	end := s.now.Add(c.After)
 	for !s.wake.IsZero() && !s.wake.After(end) {
@@ -67,51 +68,51 @@ func (s *script) execute(line string) string {
 	return s.output.String()
 }
 
-func (s *script) message(c actorstest.Command) actors.Message {
+func (s *script) message(c scripttest.Command) actors.Message {
 	user, node, visit := presence.UserID(c.Number("user")), mesh.Node(c.Number("user")-1), max(1, c.Number("visit"))
-	shown := actors.Shown{Exact: position(c.Number("at")), Area: position(c.Number("area"))}
+	shown := protocol.Shown{Exact: position(c.Number("at")), Area: position(c.Number("area"))}
 	switch c.Verb {
 	case "enter":
 		stay := model.Stay{Room: 1, ID: "r", User: user, Public: presence.PublicID(fmt.Sprint("u", user)), Role: presence.MemberRole, Visit: visit, Tenure: c.Number("tenure")}
 		stay.Keep = s.room.Keep
-		return &actors.Enter{
+		return &protocol.Enter{
 			Stay: stay, Node: node, Shown: shown, Seq: c.Number("seq"), Behind: has(c, "behind"),
 			AbsentEvents: has(c, "events"), NoRefresh: has(c, "events"),
 		}
 	case "placed":
-		return &actors.Placed{User: user, Node: node, Visit: visit, Shown: shown, Reviews: c.Number("reviews")}
+		return &protocol.Placed{User: user, Node: node, Visit: visit, Shown: shown, Reviews: c.Number("reviews")}
 	case "curbs-changed":
-		return &actors.CurbsChanged{User: user}
+		return &protocol.CurbsChanged{User: user}
 	case "say":
-		return &actors.Say{Ask: 1, User: user, Node: node, Text: "hello", Key: c.Args["key"]}
+		return &protocol.Say{Ask: 1, User: user, Node: node, Text: "hello", Key: c.Args["key"]}
 	case "offline":
-		return &actors.Part{User: user, Visit: visit, Why: presence.WhyOffline}
+		return &protocol.Part{User: user, Visit: visit, Why: presence.WhyOffline}
 	case "resync":
-		return &actors.Resync{}
+		return &protocol.Resync{}
 	case "withdrawn":
-		return &actors.Withdrawn{User: user}
+		return &protocol.Withdrawn{User: user}
 	case "forget":
-		return &actors.Forget{User: presence.PublicID(fmt.Sprint("u", user))}
+		return &protocol.Forget{User: presence.PublicID(fmt.Sprint("u", user))}
 	case "grant":
-		return &actors.Grant{Room: "r", Key: 1, Until: s.now.Add(time.Duration(c.Number("seconds")) * time.Second), Revoked: has(c, "revoked")}
+		return &protocol.Grant{Room: "r", Key: 1, Until: s.now.Add(time.Duration(c.Number("seconds")) * time.Second), Revoked: has(c, "revoked")}
 	}
 	return s.consulted(c, user)
 }
 
 // consulted is an answer of the store.
-func (s *script) consulted(c actorstest.Command, user presence.UserID) actors.Message {
-	what, ok := map[string]actors.Wish{"served": actors.ServeRoom, "curbs": actors.ReadCurbs, "roster": actors.ReadRoster, "noted": actors.NoteAbsent, "saved": actors.SaveMessages}[c.Verb]
+func (s *script) consulted(c scripttest.Command, user presence.UserID) actors.Message {
+	what, ok := map[string]protocol.Wish{"served": protocol.ServeRoom, "curbs": protocol.ReadCurbs, "roster": protocol.ReadRoster, "noted": protocol.NoteAbsent, "saved": protocol.SaveMessages}[c.Verb]
 	if !ok {
 		s.t.Fatalf("unknown command %q", c.Verb)
 	}
-	m := &actors.Consulted{
-		Wish: &actors.RoomWish{What: what, User: user}, Room: s.room, Tenure: max(1, c.Number("tenure")),
+	m := &protocol.Consulted{
+		Wish: &protocol.RoomWish{What: what, User: user}, Room: s.room, Tenure: max(1, c.Number("tenure")),
 		Gone: has(c, "gone"), Outsider: has(c, "outsider"), Full: has(c, "full"),
 		Stay: model.Stay{Hidden: has(c, "hidden"), Visit: c.Number("visit")},
 	}
-	if what == actors.SaveMessages {
+	if what == protocol.SaveMessages {
 		m.Wish = s.saving
-	} else if what == actors.ReadRoster && s.reading != nil {
+	} else if what == protocol.ReadRoster && s.reading != nil {
 		m.Wish = s.reading
 	}
 	for _, id := range c.Numbers("absent") {
@@ -142,7 +143,7 @@ func (s *script) consulted(c actorstest.Command, user presence.UserID) actors.Me
 	return m
 }
 
-func has(c actorstest.Command, key string) bool {
+func has(c scripttest.Command, key string) bool {
 	_, ok := c.Args[key]
 	return ok
 }
@@ -158,23 +159,23 @@ func (s *script) step(m actors.Message) {
 	var out actors.Outbox
 	s.core.Step(s.now, m, &out)
 	for _, e := range out.Effects {
-		if w, ok := e.Value.(*actors.RoomWish); ok && w.What == actors.SaveMessages {
+		if w, ok := e.Value.(*protocol.RoomWish); ok && w.What == protocol.SaveMessages {
 			if s.saving = w; !s.room.Keep {
 				fmt.Fprintf(&s.output, "store %d messages, delete below %d\n", len(w.Messages), w.Oldest)
 				continue
 			}
-		} else if ok && (w.What == actors.ReadRoster || w.What == actors.ReadMembers) {
+		} else if ok && (w.What == protocol.ReadRoster || w.What == protocol.ReadMembers) {
 			s.reading = w
 		}
-		switch news, isNews := e.Message.(*actors.News); {
+		switch news, isNews := e.Message.(*protocol.News); {
 		case e.Kind == actors.Timer:
 			s.wake = e.At
 		case e.Kind == actors.Reply:
 			fmt.Fprintf(&s.output, "reply %+v\n", e.Value)
 		case isNews:
-			fmt.Fprintf(&s.output, "tell %v %v%s\n", e.To, news.News, positionsIn(news.News))
+			fmt.Fprintf(&s.output, "tell %v %v%s\n", protocol.AddressText(e.To), news.News, positionsIn(news.News))
 		default:
-			fmt.Fprintln(&s.output, e.String())
+			fmt.Fprintln(&s.output, protocol.EffectText(&e))
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
@@ -19,16 +20,16 @@ const tenureBits = 32
 // whether m has to wait.
 func (t *turn) awaitRoom(m actors.Message) bool {
 	switch m := m.(type) {
-	case *actors.Consulted, *actors.Tick, *actors.CloseRoom, *actors.Grant, *actors.Down, *roomactor.Wake:
+	case *protocol.Consulted, *actors.Tick, *protocol.CloseRoom, *protocol.Grant, *actors.Down, *roomactor.Wake:
 		return false
-	case *actors.Enter:
+	case *protocol.Enter:
 		t.requestGrant(m.Stay.ID)
 	}
 	if len(t.waiting) < maxWaiting {
 		t.waiting = append(t.waiting, m)
 	} else {
-		t.refuse(m, actors.NotNow)
-		t.out.Count(actors.RoomWaitingFull, 1)
+		t.refuse(m, protocol.NotNow)
+		protocol.Count(t.out, protocol.RoomWaitingFull, 1)
 	}
 	t.retry()
 	return true
@@ -45,10 +46,10 @@ func (t *turn) retry() {
 	case !t.granted(): // onGrant continues
 		return
 	case t.room == nil:
-		t.read(actors.ServeRoom)
+		t.read(protocol.ServeRoom)
 		return
 	case t.suspended:
-		t.read(actors.ReadRoster)
+		t.read(protocol.ReadRoster)
 		return
 	}
 	t.noteAbsent()
@@ -67,23 +68,23 @@ func (t *turn) retry() {
 func (t *turn) storeFailed() { t.retryAt = t.now + millis(t.cfg.Retry) }
 
 // onConsulted takes in what the store has said, and reports whether the room goes on.
-func (t *turn) onConsulted(m *actors.Consulted) bool {
+func (t *turn) onConsulted(m *protocol.Consulted) bool {
 	switch m.Wish.What {
-	case actors.ServeRoom:
+	case protocol.ServeRoom:
 		return t.onServed(m)
-	case actors.ReadCurbs:
+	case protocol.ReadCurbs:
 		if m.Gone {
 			return t.gone()
 		}
 		t.onCurbs(m)
-	case actors.ReadRoster, actors.ReadMembers:
+	case protocol.ReadRoster, protocol.ReadMembers:
 		return t.onRoster(m)
-	case actors.SaveMessages:
+	case protocol.SaveMessages:
 		if !t.room.Keep {
 			return t.onTransferWritten(m)
 		}
 		return t.onMessagesSaved(m)
-	case actors.NoteAbsent:
+	case protocol.NoteAbsent:
 		t.noting = false
 		if m.Err != nil {
 			for user, visit := range m.Wish.Visits {
@@ -97,13 +98,13 @@ func (t *turn) onConsulted(m *actors.Consulted) bool {
 	return true
 }
 
-func (t *turn) onServed(m *actors.Consulted) bool {
+func (t *turn) onServed(m *protocol.Consulted) bool {
 	t.reading = false
 	switch {
 	case t.room != nil:
 		return true
 	case m.Err != nil:
-		t.refuseAll(actors.NotNow)
+		t.refuseAll(protocol.NotNow)
 		if t.cfg.Silence > 0 { // users repeat Enter, with a newer position
 			t.waiting = nil
 		}
@@ -145,7 +146,7 @@ func (t *turn) gone() bool {
 }
 
 // refuseAll answers all questions that wait.
-func (t *turn) refuseAll(why actors.Refusal) {
+func (t *turn) refuseAll(why protocol.Refusal) {
 	refuse := func(m actors.Message) bool { return t.refuse(m, why) }
 	t.waiting = slices.DeleteFunc(t.waiting, refuse)
 	t.refuseAskers(why)
@@ -155,19 +156,19 @@ func (t *turn) refuseAll(why actors.Refusal) {
 }
 
 // refuse answers m if it is a question, and reports whether it was.
-func (t *turn) refuse(m actors.Message, why actors.Refusal) bool {
+func (t *turn) refuse(m actors.Message, why protocol.Refusal) bool {
 	switch m := m.(type) {
-	case *actors.Say:
-		t.answer(m.User, m.Node, m.Ask, actors.RoomAnswer{Refusal: why})
-	case *actors.Signal:
-		t.answer(m.User, m.Node, m.Ask, actors.RoomAnswer{Refusal: why})
+	case *protocol.Say:
+		t.answer(m.User, m.Node, m.Ask, protocol.RoomAnswer{Refusal: why})
+	case *protocol.Signal:
+		t.answer(m.User, m.Node, m.Ask, protocol.RoomAnswer{Refusal: why})
 	default:
 		return false
 	}
 	return true
 }
 
-func (t *turn) answer(user presence.UserID, node mesh.Node, ask actors.Ask, a actors.RoomAnswer) {
+func (t *turn) answer(user presence.UserID, node mesh.Node, ask actors.Ask, a protocol.RoomAnswer) {
 	if user == 0 && t.app != nil { // see appTurn.Post
 		t.app.Posted(t.clock, a.Refusal, t.out)
 		return
@@ -176,7 +177,7 @@ func (t *turn) answer(user presence.UserID, node mesh.Node, ask actors.Ask, a ac
 		t.out.Reply(ask, a)
 		return
 	}
-	t.out.Send(actors.UserAt(user, node), &actors.Answered{Ask: ask, Answer: a})
+	t.out.Send(protocol.UserAt(user, node), &protocol.Answered{Ask: ask, Answer: a})
 }
 
 // endVisit queues the end of a visit for noteAbsent.
@@ -193,12 +194,12 @@ func (t *turn) noteAbsent() {
 		return
 	}
 	t.noting = true
-	t.out.Consult(&actors.RoomWish{What: actors.NoteAbsent, Visits: maps.Clone(t.absent)})
+	protocol.Consult(t.out, &protocol.RoomWish{What: protocol.NoteAbsent, Visits: maps.Clone(t.absent)})
 	clear(t.absent)
 }
 
 // onRoomChanged takes in what the room is now.
-func (t *turn) onRoomChanged(m *actors.RoomChanged) {
+func (t *turn) onRoomChanged(m *protocol.RoomChanged) {
 	if t.suspended {
 		t.outdated = t.reading // the room is read again before it resumes
 		return

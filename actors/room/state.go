@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -88,50 +89,50 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 // handle does what m asks for, and reports whether the room goes on.
 func (t *turn) handle(m actors.Message) bool {
 	switch m := m.(type) {
-	case *actors.Placed:
+	case *protocol.Placed:
 		t.onPlaced(m)
-	case *actors.Say:
+	case *protocol.Say:
 		t.onSay(m)
-	case *actors.Signal:
+	case *protocol.Signal:
 		t.onSignal(m)
-	case *actors.Enter:
+	case *protocol.Enter:
 		if m.Stay.Tenure > t.tenure {
 			t.greet(m.Stay.User, m.Node)
 			return t.vacate()
 		}
 		t.onEnter(m)
-	case *actors.Grant:
+	case *protocol.Grant:
 		return t.onGrant(m)
 	case *actors.Down: // the ledger; its successor does not know this room
 		t.changedPeers()
-	case *actors.Resync:
+	case *protocol.Resync:
 		t.onResync()
-	case *actors.Part:
+	case *protocol.Part:
 		t.onPart(m)
-	case *actors.CurbsChanged:
+	case *protocol.CurbsChanged:
 		t.onCurbsChanged(m)
-	case *actors.Withdrawn:
+	case *protocol.Withdrawn:
 		t.onWithdrawn(m)
-	case *actors.Forget:
+	case *protocol.Forget:
 		if t.onForget(m); !m.Kicked {
 			t.forgetAbout(m.User)
 		}
-	case *actors.RoomChanged:
+	case *protocol.RoomChanged:
 		t.onRoomChanged(m)
-	case *actors.Consulted:
+	case *protocol.Consulted:
 		return t.onConsulted(m)
-	case *actors.CloseRoom:
+	case *protocol.CloseRoom:
 		return t.end(presence.WhyClosed)
 	case *actors.Tick:
 		return t.onTick()
-	case *actors.Inspect:
+	case *protocol.Inspect:
 		t.onInspect(m)
 	case *roomactor.Inspect: // no actor runs here
 		t.out.Reply(t.out.Asker, roomactor.Status{})
 	case *roomactor.Wake:
 		return t.onWake(m)
 	default:
-		t.out.Count(actors.Unhandled, 1)
+		protocol.Count(t.out, protocol.Unhandled, 1)
 	}
 	return true
 }
@@ -214,11 +215,11 @@ func (t *turn) end(why presence.Why) bool {
 		t.tellLast(p, &model.RoomNews{Event: model.RoomClosed, Why: why}, 0)
 	}
 	for _, m := range t.waiting {
-		if m, ok := m.(*actors.Enter); ok {
+		if m, ok := m.(*protocol.Enter); ok {
 			t.tellLast(&peer{stay: m.Stay, node: m.Node}, &model.RoomNews{Event: model.RoomClosed, Why: why}, 0)
 		}
 	}
-	t.refuseAll(actors.NotThere)
+	t.refuseAll(protocol.NotThere)
 	if t.app != nil && !t.suspended {
 		t.app.End(t.clock, why, t.out)
 	}
@@ -231,7 +232,7 @@ func (t *turn) stop() bool {
 		t.app.Revoke()
 	}
 	if t.cfg.Listed && t.id != "" {
-		t.out.Send(actors.Ledger, &actors.Roll{Room: t.id, Key: t.key})
+		t.out.Send(protocol.Ledger, &protocol.Roll{Room: t.id, Key: t.key})
 	}
 	t.out.Stop()
 	return false
@@ -260,14 +261,14 @@ func (t *turn) roll() {
 	if !t.granted() {
 		t.rollAt = t.now + rollSoon // the ledger may have restarted
 	}
-	m := &actors.Roll{Room: t.id, Key: t.key, Served: true, Peers: make([]actors.RollPeer, 0, len(t.peers))}
+	m := &protocol.Roll{Room: t.id, Key: t.key, Served: true, Peers: make([]protocol.RollPeer, 0, len(t.peers))}
 	for _, p := range t.peers {
-		m.Peers = append(m.Peers, actors.RollPeer{
+		m.Peers = append(m.Peers, protocol.RollPeer{
 			Peer: model.PeerID(fmt.Sprintf("%d-%d", p.stay.User, p.came)), Guest: model.GuestID(p.stay.Public), Version: p.came,
 		})
 	}
-	t.out.Monitor(actors.Ledger) // first, so that a Roll which finds no ledger is repeated
-	t.out.Send(actors.Ledger, m)
+	t.out.Monitor(protocol.Ledger) // first, so that a Roll which finds no ledger is repeated
+	t.out.Send(protocol.Ledger, m)
 }
 
 // Snapshot is how a room stands, without positions and words.
@@ -279,7 +280,7 @@ type Snapshot struct {
 	Bytes    int // of messages
 }
 
-func (t *turn) onInspect(m *actors.Inspect) {
+func (t *turn) onInspect(m *protocol.Inspect) {
 	s := Snapshot{ID: t.room.ID, V: t.v, N: t.n, Messages: len(t.messages), Bytes: t.bytes}
 	for _, p := range t.peers {
 		s.Peers = append(s.Peers, p.stay.Public)

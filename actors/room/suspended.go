@@ -3,7 +3,7 @@ package room
 import (
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -12,7 +12,7 @@ import (
 // goes on withdrawing positions, which is safe even if another node serves the room by now (R8).
 
 // hearSuspended takes from an Enter that its user is there, and what the user no longer shows.
-func (t *turn) hearSuspended(p *peer, m *actors.Enter) {
+func (t *turn) hearSuspended(p *peer, m *protocol.Enter) {
 	if p == nil || m.Stay.Visit < p.stay.Visit {
 		return
 	}
@@ -26,7 +26,7 @@ func (t *turn) hearSuspended(p *peer, m *actors.Enter) {
 func (t *turn) checkSuspended() {
 	for _, p := range t.peers {
 		if p.missed >= checksIn(t.cfg.Silence) {
-			t.place(p, actors.Shown{})
+			t.place(p, protocol.Shown{})
 		} else {
 			p.missed++
 		}

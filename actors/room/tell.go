@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/domain/roompos"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -12,14 +12,14 @@ import (
 
 // news wraps n for sending. Peers at one node that are sent the same News consecutively
 // share one copy on the link.
-func (t *turn) news(n *model.RoomNews) *actors.News {
+func (t *turn) news(n *model.RoomNews) *protocol.News {
 	n.Room = t.id
-	return &actors.News{Room: t.key, Tenure: t.tenure, News: n}
+	return &protocol.News{Room: t.key, Tenure: t.tenure, News: n}
 }
 
-func (t *turn) send(p *peer, news *actors.News) {
+func (t *turn) send(p *peer, news *protocol.News) {
 	p.sent++
-	t.out.Send(actors.UserAt(p.stay.User, p.node), news)
+	t.out.Send(protocol.UserAt(p.stay.User, p.node), news)
 }
 
 // tellAll tells the same to all who are known to be there.
@@ -42,7 +42,7 @@ func (t *turn) tell(p *peer, n *model.RoomNews, conn model.ConnID) {
 // tellLast tells somebody who is in the room no more.
 func (t *turn) tellLast(p *peer, n *model.RoomNews, except model.ConnID) {
 	n.Room = p.stay.ID
-	t.send(p, &actors.News{Room: t.key, Tenure: t.tenure, Visit: p.stay.Visit, News: n, Except: except, Last: true})
+	t.send(p, &protocol.News{Room: t.key, Tenure: t.tenure, Visit: p.stay.Visit, News: n, Except: except, Last: true})
 }
 
 // tellPeer tells the others of a peer who is new, or has another role.
@@ -69,7 +69,7 @@ func (t *turn) look(p *peer, at *presence.Position) *presence.RoomPeer {
 }
 
 // usual is what those see who are shown no less than everybody.
-func (t *turn) usual(s actors.Shown) *presence.Position {
+func (t *turn) usual(s protocol.Shown) *presence.Position {
 	if s.Exact != nil {
 		return s.Exact
 	}
@@ -77,7 +77,7 @@ func (t *turn) usual(s actors.Shown) *presence.Position {
 }
 
 // seen is what those see with whom a peer shares so.
-func (t *turn) seen(s actors.Shown, curbs shares) *presence.Position {
+func (t *turn) seen(s protocol.Shown, curbs shares) *presence.Position {
 	switch curbs.of(s, t.now) {
 	case presence.Exact:
 		return t.usual(s)
@@ -126,7 +126,7 @@ func (t *turn) state(p *peer) *model.RoomNews {
 }
 
 // onPlaced takes in where a peer is.
-func (t *turn) onPlaced(m *actors.Placed) {
+func (t *turn) onPlaced(m *protocol.Placed) {
 	switch p := t.by[m.User]; {
 	case p == nil:
 		t.greet(m.User, m.Node)
@@ -136,11 +136,11 @@ func (t *turn) onPlaced(m *actors.Placed) {
 	}
 }
 
-func (t *turn) place(p *peer, s actors.Shown) {
+func (t *turn) place(p *peer, s protocol.Shown) {
 	if p.stay.Visit < p.hiddenSince {
-		s = actors.Shown{}
+		s = protocol.Shown{}
 	}
-	p.shown = actors.Shown{Exact: unchanged(p.told.Exact, s.Exact), Area: unchanged(p.told.Area, s.Area)}
+	p.shown = protocol.Shown{Exact: unchanged(p.told.Exact, s.Exact), Area: unchanged(p.told.Area, s.Area)}
 	if t.suspended {
 		t.withdrawUnshown(p)
 	}
@@ -168,7 +168,7 @@ func unchanged(was, is *presence.Position) *presence.Position {
 // moved reports whether the others should be told where p is. While its curbs are being
 // read a new position is withheld, but hiding is not (R3).
 func (p *peer) moved() bool {
-	withheld := (p.reading || p.again) && p.shown != actors.Shown{}
+	withheld := (p.reading || p.again) && p.shown != protocol.Shown{}
 	return !p.entering && !withheld && p.shown != p.told
 }
 

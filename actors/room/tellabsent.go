@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"maps"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,7 +20,7 @@ type listener struct {
 }
 
 // listen takes in what an Enter asks for, and reports whether that is more than before.
-func (l *listener) listen(m *actors.Enter) (more bool) {
+func (l *listener) listen(m *protocol.Enter) (more bool) {
 	more = m.AbsentEvents && !l.events || !m.NoRefresh && !l.states
 	l.events, l.states = m.AbsentEvents, !m.NoRefresh
 	return more
@@ -76,7 +76,7 @@ func (t *turn) absentFor(viewer *peer) (all []presence.RoomPeer) {
 }
 
 // variants holds the News of one event by the position that it shows, so that viewers share them.
-type variants map[*presence.Position]*actors.News
+type variants map[*presence.Position]*protocol.News
 
 func (t *turn) sendVariant(viewer *peer, all variants, at *presence.Position, build func() *model.RoomNews) {
 	if all[at] == nil {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 )
 
@@ -33,16 +33,16 @@ func (t *turn) writeTransfer() {
 	if t.saving || !t.leaving && !t.inherited {
 		return
 	}
-	w := &actors.RoomWish{What: actors.SaveMessages, Tenure: t.tenure, Oldest: t.n + 1}
+	w := &protocol.RoomWish{What: protocol.SaveMessages, Tenure: t.tenure, Oldest: t.n + 1}
 	if t.leaving && len(t.messages) > 0 {
 		w.Messages, w.Oldest = slices.Clone(t.messages), t.messages[0].N
 	}
 	t.saving = true
-	t.out.Consult(w)
+	protocol.Consult(t.out, w)
 }
 
 // onTransferWritten reports whether the room goes on.
-func (t *turn) onTransferWritten(m *actors.Consulted) bool {
+func (t *turn) onTransferWritten(m *protocol.Consulted) bool {
 	t.saving = false
 	switch {
 	case m.Gone:

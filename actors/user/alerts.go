@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/actor/sosnotice"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -45,18 +46,18 @@ func (w *watchlistState) empty() bool { return w.listReads == 0 }
 // stepAlerts handles the messages about alerts, and reports whether m is one.
 func (t *turn) stepAlerts(m actors.Message) bool {
 	switch m := m.(type) {
-	case *actors.WatchlistChanged:
+	case *protocol.WatchlistChanged:
 		t.readWatchlist()
-	case *actors.Closing:
+	case *protocol.Closing:
 		t.endPlaces()
 		t.leaveSOS()
 		t.noteHeld()
 	case *sosnotice.Revise:
 		t.onRevise(m)
-	case *actors.AskPosition:
+	case *protocol.AskPosition:
 		t.out.Reply(m.Ask, t.ownPosition(m.Sent))
 	case *actors.Result:
-		if _, ok := m.Request.(actors.ReadWatchlist); !ok {
+		if _, ok := m.Request.(protocol.ReadWatchlist); !ok {
 			return false
 		}
 		if x := t.more(); x.listReads > 0 {
@@ -78,7 +79,7 @@ func (t *turn) stepAlerts(m actors.Message) bool {
 
 func (t *turn) readWatchlist() {
 	t.more().listReads++
-	t.out.Call(actors.ReadWatchlist{User: t.id})
+	t.out.Call(protocol.ReadWatchlist{User: t.id})
 }
 
 // watch replaces the list, unless it is older. For entries that stay, the actor's own state
@@ -153,15 +154,15 @@ func (t *turn) finishAlerts(m actors.Message) {
 	}
 	var from presence.UserID
 	switch m := m.(type) {
-	case *actors.Told:
+	case *protocol.Told:
 		from = m.From
-	case *actors.Hello:
+	case *protocol.Hello:
 		from = m.Told.From
-	case *actors.ShareChanged:
+	case *protocol.ShareChanged:
 		a.Widened, a.Hides = t.shareRev(), a.Hides || a.SOS && m.Friend != 0
-	case *actors.FriendChanged:
+	case *protocol.FriendChanged:
 		a.Widened, a.Hides = t.shareRev(), a.Hides || a.SOS && m.Friends && m.Friendship.Mine != (model.Share{})
-	case *actors.Lifted: // a friendship may follow the end of a block, and reveal the stored position
+	case *protocol.Lifted: // a friendship may follow the end of a block, and reveal the stored position
 		a.Hides = a.Hides || a.SOS
 	}
 	if a.SOS {

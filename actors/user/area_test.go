@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -30,7 +31,7 @@ func newWatcher(t *testing.T, seed uint64) *watcher {
 	w := &watcher{town: newTown(t, 50_000, "alice", "bob"), rng: rand.New(rand.NewPCG(seed, 1)), cells: map[geo.Point]int{}}
 	w.shares[[2]presence.UserID{1, 2}] = model.Share{Mode: presence.Area}
 	w.world.Loader = w
-	w.world.Remember = func(id presence.UserID, r *actors.Remembering) error {
+	w.world.Remember = func(id presence.UserID, r *protocol.Remembering) error {
 		require.Equal(t, w.id("alice"), id)
 		require.LessOrEqual(t, r.Index, len(w.places))
 		w.places = append(w.places[:r.Index:r.Index], append([]model.Place{r.Place}, w.places[min(r.Index+1, len(w.places)):]...)...)
@@ -40,8 +41,8 @@ func newWatcher(t *testing.T, seed uint64) *watcher {
 	watch := w.world.Watch
 	w.world.Watch = func(from actors.Address, e *actors.Effect) {
 		watch(from, e)
-		if e.Kind == actors.Push && from == w.at("bob") {
-			for _, n := range e.Change.Near {
+		if e.Kind == protocol.PushEffect && from == w.at("bob") {
+			for _, n := range protocol.ArgsOf(e).Change.Near {
 				w.shown(n.Position)
 			}
 		}
@@ -49,7 +50,7 @@ func newWatcher(t *testing.T, seed uint64) *watcher {
 	return w
 }
 
-func (w *watcher) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
+func (w *watcher) LoadFriends(id presence.UserID) *protocol.FriendsLoaded {
 	m := w.town.LoadFriends(id)
 	if id == w.id("alice") {
 		m.Places = w.places
@@ -190,7 +191,7 @@ func TestU4_AnAreaChangesAtTicks(t *testing.T) {
 func TestU4_AnAreaIsShownWithoutAStore(t *testing.T) {
 	home := point(t, 37.5, 127)
 	w := newWatcher(t, 6)
-	w.world.Remember = func(presence.UserID, *actors.Remembering) error { return errors.New("no") }
+	w.world.Remember = func(presence.UserID, *protocol.Remembering) error { return errors.New("no") }
 	w.restart(home)
 	w.rest(home, time.Minute)
 	require.Len(t, w.cells, 1)

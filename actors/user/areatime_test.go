@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,7 +16,7 @@ import (
 // keptArea has the user's room store its area at once, and returns it.
 func (u *feedUser) keptArea() *presence.Position {
 	var out actors.Outbox
-	u.core.Step(u.now, &actors.Withdrawn{User: 1, Rev: 9}, &out)
+	u.core.Step(u.now, &protocol.Withdrawn{User: 1, Rev: 9}, &out)
 	for _, e := range out.Effects {
 		if p, ok := e.Value.(*model.KeptPosition); ok {
 			return p.Area
@@ -25,19 +26,19 @@ func (u *feedUser) keptArea() *presence.Position {
 }
 
 func (u *feedUser) joinKeptRoom() {
-	u.step(&actors.Join{Stay: model.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Keep: true, Role: presence.MemberRole}})
+	u.step(&protocol.Join{Stay: model.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Keep: true, Role: presence.MemberRole}})
 }
 
 // changeHome continues the session in a new actor.
 func (u *feedUser) changeHome(t *testing.T) {
 	var out actors.Outbox
 	session := model.Session(u.now.UnixMicro())
-	u.core.Step(u.now, &actors.HandOver{Session: session}, &out)
+	u.core.Step(u.now, &protocol.HandOver{Session: session}, &out)
 	for _, e := range out.Effects {
-		if c, ok := e.Value.(*actors.Checkpoint); ok {
+		if c, ok := e.Value.(*protocol.Checkpoint); ok {
 			u.core = user.New(&u.cfg, 1, session)
-			u.step(&actors.Claimed{User: "ann", Session: session, Resume: c})
-			u.step(&actors.Attach{Conn: 8, Device: "phone"})
+			u.step(&protocol.Claimed{User: "ann", Session: session, Resume: c})
+			u.step(&protocol.Attach{Conn: 8, Device: "phone"})
 			return
 		}
 	}
@@ -73,13 +74,13 @@ func TestU26_AnAreaHasTheTimeOfItsFix(t *testing.T) {
 			t.Run(name+" after "+restriction, func(t *testing.T) {
 				u := newFeedUser(t, 1)
 				u.cfg.Published = true
-				u.step(&actors.Attach{Conn: 7, Device: "phone"})
+				u.step(&protocol.Attach{Conn: 7, Device: "phone"})
 				u.fix(0)
 				taken := u.in(0)
 				u.load(c.mode, 1)
 				if u.tick(2 * time.Minute); lift != nil {
 					lift.At = u.in(0)
-					u.step(&actors.Lifted{Lift: *lift})
+					u.step(&protocol.Lifted{Lift: *lift})
 				}
 				u.tick(15 * time.Minute)
 				if c.report(u); c.moves {
@@ -109,23 +110,23 @@ func TestU26_AnAreaHasTheTimeOfItsFix(t *testing.T) {
 // The cell of a hidden fix is still being stored when the first fix after the hide arrives from just outside it.
 func TestU26_HysteresisKeepsNoHiddenCellThatIsBeingStored(t *testing.T) {
 	u := newFeedUser(t, 1)
-	u.step(&actors.Attach{Conn: 7, Device: "phone"})
+	u.step(&protocol.Attach{Conn: 7, Device: "phone"})
 	u.fix(0)
 	u.load(presence.Exact, 1)
 	u.joinKeptRoom()
 	u.tick(time.Minute)
-	u.step(&actors.Lifted{Lift: model.Lift{Room: 1, Mode: presence.None, At: u.in(0)}})
+	u.step(&protocol.Lifted{Lift: model.Lift{Room: 1, Mode: presence.None, At: u.in(0)}})
 	u.tick(5 * time.Minute)
-	u.core.Step(u.now, &actors.ShareChanged{Share: model.Share{Mode: presence.Area}, Rev: 2}, new(actors.Outbox))
+	u.core.Step(u.now, &protocol.ShareChanged{Share: model.Share{Mode: presence.Area}, Rev: 2}, new(actors.Outbox))
 	u.fix(550)
-	u.step(&actors.Remembered{})
+	u.step(&protocol.Remembered{})
 	require.NotEqual(t, u.centre, u.keptArea().At)
 }
 
 // The stored area would be replaced by none, and peers who have `area` would lose the member.
 func TestR14_APositionIsNotKeptWhileItsFirstAreaIsBeingStored(t *testing.T) {
 	u := newFeedUser(t, 1)
-	u.step(&actors.Attach{Conn: 7, Device: "phone"})
+	u.step(&protocol.Attach{Conn: 7, Device: "phone"})
 	u.fix(0)
 	keptAfter := func(m actors.Message) (kept []*model.KeptPosition) {
 		var out actors.Outbox
@@ -138,11 +139,11 @@ func TestR14_APositionIsNotKeptWhileItsFirstAreaIsBeingStored(t *testing.T) {
 		return kept
 	}
 	friend := model.Friendship{Friend: 2, Rev: 2, Mine: model.Share{Mode: presence.Area}}
-	keptAfter(&actors.FriendsLoaded{Self: "ann", AsOf: 2, Friends: []model.Friendship{friend}})
-	keptAfter(&actors.Located{})
-	require.Empty(t, keptAfter(&actors.Join{Stay: model.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Keep: true, Role: presence.MemberRole}}))
+	keptAfter(&protocol.FriendsLoaded{Self: "ann", AsOf: 2, Friends: []model.Friendship{friend}})
+	keptAfter(&protocol.Located{})
+	require.Empty(t, keptAfter(&protocol.Join{Stay: model.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Keep: true, Role: presence.MemberRole}}))
 
-	kept := keptAfter(&actors.Remembered{})
+	kept := keptAfter(&protocol.Remembered{})
 	require.Len(t, kept, 1)
 	require.NotNil(t, kept[0].Exact)
 	require.Equal(t, u.centre, kept[0].Area.At)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -33,14 +34,14 @@ func spied(t *testing.T, seed uint64, gap int, where func(now time.Time) geo.Poi
 	watch := w.world.Watch
 	w.world.Watch = func(from actors.Address, e *actors.Effect) {
 		watch(from, e)
-		if e.Kind != actors.Push || from != w.at("bob") {
+		if e.Kind != protocol.PushEffect || from != w.at("bob") {
 			return
 		}
-		for i := range e.Change.Near {
-			note("near %s full=%t", says(&e.Change.Near[i]), e.Change.Full)
+		for i := range protocol.ArgsOf(e).Change.Near {
+			note("near %s full=%t", says(&protocol.ArgsOf(e).Change.Near[i]), protocol.ArgsOf(e).Change.Full)
 		}
-		for _, g := range e.Change.Gone {
-			note("gone %v full=%t", g.Reason, e.Change.Full)
+		for _, g := range protocol.ArgsOf(e).Change.Gone {
+			note("gone %v full=%t", g.Reason, protocol.ArgsOf(e).Change.Full)
 		}
 	}
 	middle := presence.AreaGrid.Snap(where(w.world.Now.Truncate(time.Hour).Add(-time.Second)))
@@ -64,7 +65,7 @@ func spied(t *testing.T, seed uint64, gap int, where func(now time.Time) geo.Poi
 			case 4:
 				w.fix("bob", geo.Offset(middle, rng.Float64()*20_000, rng.Float64()*360))
 			case 5:
-				w.world.Send(w.at("bob"), &actors.SetRadius{Radius: float32(100 + rng.IntN(3000))})
+				w.world.Send(w.at("bob"), &protocol.SetRadius{Radius: float32(100 + rng.IntN(3000))})
 			case 6:
 				w.disconnect("bob", w.phones["bob"])
 				w.connect("bob", "phone")

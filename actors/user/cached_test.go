@@ -8,18 +8,19 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/testkit/worldtest"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // cachedPair is ann and bob, 500 m apart and known to each other, as on two nodes.
-func cachedPair(t *testing.T) (*town, *actorstest.Cache, geo.Point) {
+func cachedPair(t *testing.T) (*town, *worldtest.Cache, geo.Point) {
 	tw := newTown(t, 1000, "ann", "bob")
 	tw.cfg.Cached = true
-	c := &actorstest.Cache{TTL: 10 * time.Minute}
+	c := &worldtest.Cache{TTL: 10 * time.Minute}
 	tw.world.Cache = c
 	tw.connect("ann", "phone")
 	tw.connect("bob", "phone")
@@ -35,7 +36,7 @@ func cachedPair(t *testing.T) (*town, *actorstest.Cache, geo.Point) {
 func (tw *town) loads() *int {
 	n, watch := new(int), tw.world.Watch
 	tw.world.Watch = func(from actors.Address, e *actors.Effect) {
-		if e.Kind == actors.LoadFriends {
+		if e.Kind == protocol.LoadFriendsEffect {
 			*n++
 		}
 		watch(from, e)
@@ -114,7 +115,7 @@ func TestU14_ConnectedWithoutAPositionIsListed(t *testing.T) {
 	for name, come := range map[presence.PublicID]func(){
 		"cat": func() { tw.connect("cat", "phone") },
 		"dan": func() { tw.batchNoConn("dan", accuracy(5000)) },
-		"eve": func() { tw.world.Start(tw.at("eve"), &actors.Rest{Device: "phone"}) },
+		"eve": func() { tw.world.Start(tw.at("eve"), &protocol.Rest{Device: "phone"}) },
 	} {
 		tw.names = append(tw.names, name)
 		come()
@@ -137,7 +138,7 @@ func TestU14_SignedOffTakesTheEntryBack(t *testing.T) {
 	tw.told("ann", "gone bob offline")
 	_, ok := c.Get(tw.world.Now, "bob")
 	require.False(t, ok)
-	tw.world.Ask(tw.at("ann"), func(a actors.Ask) actors.Message { return &actors.Erased{Ask: a} })
+	tw.world.Ask(tw.at("ann"), func(a actors.Ask) actors.Message { return &protocol.Erased{Ask: a} })
 	_, ok = c.Get(tw.world.Now, "ann")
 	require.False(t, ok)
 }
@@ -146,7 +147,7 @@ func TestU14_LossIsRepairedOnce(t *testing.T) {
 	tw, c, home := cachedPair(t)
 	n := tw.loads()
 	c.Flush()
-	tw.world.Send(tw.at("ann"), &actors.Resync{}) // bob is not in the cache, and not known to be there
+	tw.world.Send(tw.at("ann"), &protocol.Resync{}) // bob is not in the cache, and not known to be there
 	tw.wait(time.Second)
 	tw.told("ann", "gone bob offline")
 	require.Equal(t, 1, *n)
@@ -201,7 +202,7 @@ func TestU14_SupersededIsForEarlierSessionsOnly(t *testing.T) {
 			watch := tw.world.Watch
 			tw.world.Watch = func(from actors.Address, e *actors.Effect) {
 				tw.world.Faults.Delay = 0
-				if e.Kind == actors.Cache && e.Value.(*model.Entry).Session == first {
+				if e.Kind == protocol.CacheEffect && e.Value.(*model.Entry).Session == first {
 					tw.world.Faults.Delay = 5 * time.Minute // for the answer to this
 				}
 				watch(from, e)
@@ -216,10 +217,10 @@ func TestU14_SupersededIsForEarlierSessionsOnly(t *testing.T) {
 			tw.wait(time.Second)
 			delete(tw.events, "bob")
 			tw.wait(5 * time.Minute)
-			tw.world.Send(tw.at("bob"), &actors.Superseded{Session: second})
+			tw.world.Send(tw.at("bob"), &protocol.Superseded{Session: second})
 			require.Empty(t, tw.events["bob"], "nothing of that is for it")
 			require.True(t, tw.world.Running(tw.at("bob")))
-			tw.world.Send(tw.at("bob"), &actors.Superseded{Session: second + 1})
+			tw.world.Send(tw.at("bob"), &protocol.Superseded{Session: second + 1})
 			tw.told("bob", "close 4200")
 			require.False(t, tw.world.Running(tw.at("bob")))
 		})
@@ -232,7 +233,7 @@ func TestU14_CacheAwayLosesNobody(t *testing.T) {
 	tw, c, home := cachedPair(t)
 	c.Away = true
 	for range 3 {
-		tw.world.Send(tw.at("ann"), &actors.Resync{})
+		tw.world.Send(tw.at("ann"), &protocol.Resync{})
 		tw.wait(10 * time.Second)
 		tw.still("bob")
 	}
@@ -260,11 +261,11 @@ func TestU14_CacheAwayIsAskedEverLessOften(t *testing.T) {
 	n, lookups := tw.loads(), 0
 	watch := tw.world.Watch
 	tw.world.Watch = func(from actors.Address, e *actors.Effect) {
-		if watch(from, e); e.Kind == actors.Locate {
+		if watch(from, e); e.Kind == protocol.LocateEffect {
 			lookups++
 		}
 	}
-	tw.world.Send(tw.at("ann"), &actors.Resync{})
+	tw.world.Send(tw.at("ann"), &protocol.Resync{})
 	tw.wait(time.Hour)
 	require.Equal(t, 9+(3600-255)/256, lookups, "after 0, 1, 3, 7 … 255 s, then each 256 s")
 	require.Equal(t, 1, *n, "the friendships are read once")
@@ -277,7 +278,7 @@ func TestU14_EntryCostsOneAllocationAReport(t *testing.T) {
 		now := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 		core := user.New(&cfg, 1, 7)
 		fixes := make([]model.Fix, 1)
-		report := &actors.Report{Batch: &model.Batch{User: 1, Device: "phone", Fixes: fixes}}
+		report := &protocol.Report{Batch: &model.Batch{User: 1, Device: "phone", Fixes: fixes}}
 		var out actors.Outbox
 		step := func(m actors.Message) {
 			core.Step(now, m, &out)
@@ -289,8 +290,8 @@ func TestU14_EntryCostsOneAllocationAReport(t *testing.T) {
 			step(report)
 		}
 		fix()
-		step(&actors.FriendsLoaded{Self: "ann"})
-		step(&actors.Located{})
+		step(&protocol.FriendsLoaded{Self: "ann"})
+		step(&protocol.Located{})
 		return testing.AllocsPerRun(100, fix)
 	}
 	require.EqualValues(t, 1, allocs(false), "only the position: the turn must stay on the stack")
@@ -324,7 +325,7 @@ func TestU14_ViewsEqualTheTwinsThroughTheCache(t *testing.T) {
 
 // listing is what a scene with a cache knows besides.
 type listing struct {
-	cache      *actorstest.Cache
+	cache      *worldtest.Cache
 	sessions   map[presence.UserID]model.Session // of the life that runs, or ran last
 	latest     model.Session                     // given to anybody
 	superseded map[presence.UserID]bool          // has met a later session, and is told so
@@ -337,7 +338,7 @@ type listing struct {
 // useCache gives the scene a location cache.
 func (s *scene) useCache() {
 	s.cfg.Cached = true
-	s.cache = &actorstest.Cache{TTL: s.cfg.StaleAfter, Name: func(id presence.UserID) presence.PublicID { return s.people[id-1].public }}
+	s.cache = &worldtest.Cache{TTL: s.cfg.StaleAfter, Name: func(id presence.UserID) presence.PublicID { return s.people[id-1].public }}
 	s.world.Cache = s.cache
 	s.sessions, s.superseded = map[presence.UserID]model.Session{}, map[presence.UserID]bool{}
 	s.world.Factory = func(to actors.Address, now time.Time) actors.Core {
@@ -384,7 +385,7 @@ func (s *scene) mend() {
 	s.disturbed, s.cache.Away = false, false
 	for _, i := range s.rng.Perm(len(s.people)) {
 		if p := s.people[i]; p.running {
-			s.world.Later(actors.User(p.id), &actors.Resync{})
+			s.world.Later(protocol.User(p.id), &protocol.Resync{})
 			s.rest(p)
 		}
 	}
@@ -396,15 +397,15 @@ func (s *scene) watchEntry(p *person, e *actors.Effect) {
 		return
 	}
 	switch e.Kind {
-	case actors.Cache:
+	case protocol.CacheEffect:
 		if entry, ok := s.cache.Get(s.world.Now, p.public); ok && !s.cache.Away && entry.Session > s.sessions[p.id] {
 			s.superseded[p.id] = true
 		}
-	case actors.Uncache: // it leaves by itself, and has not heard of the later session
+	case protocol.UncacheEffect: // it leaves by itself, and has not heard of the later session
 		s.superseded[p.id] = false
-	case actors.Close:
-		if e.Code == model.Moved && !s.superseded[p.id] {
-			s.fail("%s: closed with %d", p.public, e.Code)
+	case protocol.CloseEffect:
+		if protocol.ArgsOf(e).Code == model.Moved && !s.superseded[p.id] {
+			s.fail("%s: closed with %d", p.public, protocol.ArgsOf(e).Code)
 		}
 	case actors.Stop:
 		if s.superseded[p.id] {
@@ -416,7 +417,7 @@ func (s *scene) watchEntry(p *person, e *actors.Effect) {
 			s.fail("%s has signed off and has an entry", p.public)
 		}
 	case actors.Send:
-		if told, ok := e.Message.(*actors.Told); ok && told.Kind == actors.SignedOff && s.superseded[p.id] {
+		if told, ok := e.Message.(*protocol.Told); ok && told.Kind == protocol.SignedOff && s.superseded[p.id] {
 			s.fail("%s signs off without taking its entry back", p.public)
 		}
 	}

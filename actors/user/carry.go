@@ -3,7 +3,7 @@ package user
 import (
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/domain/revision"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -16,14 +16,14 @@ func (s *State) current() bool {
 }
 
 // carried returns what spares the next home all reads, or nil.
-func (t *turn) carried() *actors.Carried {
+func (t *turn) carried() *protocol.Carried {
 	if !t.current() || t.vague {
 		return nil
 	}
-	c := &actors.Carried{
+	c := &protocol.Carried{
 		All: t.shareOf(0, t.all), AllRev: t.fullRev(t.allRev), AsOf: uint32(t.asOf), Latest: t.asOf,
 		Looked: t.lookedAt(), Settled: !t.settling(), Lifts: t.carriedLifts(),
-		Friends: make([]actors.CarriedFriend, 0, t.online()),
+		Friends: make([]protocol.CarriedFriend, 0, t.online()),
 	}
 	if k := t.last; k != nil && k.loaded {
 		c.Audience = k.audience.Clone()
@@ -33,10 +33,10 @@ func (t *turn) carried() *actors.Carried {
 		c.Watchlist.AsOf = t.asOf
 	}
 	if d := t.meets(); d != nil {
-		c.Meeting = &actors.CarriedMeeting{Meeting: d.Meeting, Last: d.last, From: d.from, LastAt: d.lastAt, Since: d.since, Placed: d.placed}
+		c.Meeting = &protocol.CarriedMeeting{Meeting: d.Meeting, Last: d.last, From: d.from, LastAt: d.lastAt, Since: d.since, Placed: d.placed}
 	}
 	if a := t.area; a != nil {
-		c.Area = &actors.CarriedArea{
+		c.Area = &protocol.CarriedArea{
 			Places: slices.Clone(a.where.Places), Dwell: a.where.Dwell(), Shown: a.shown, Coarse: a.coarse, Heard: a.heard,
 			Stray: a.stray, Next: a.next, Unsaved: a.unsaved | a.saving, On: a.on,
 		}
@@ -65,15 +65,15 @@ func (t *turn) resumeWaits(w *model.Watchlist) {
 	}
 }
 
-func (t *turn) carriedFriend(f *friend) actors.CarriedFriend {
-	c := actors.CarriedFriend{User: f.id(), Node: f.node, Share: t.shareOf(f.id(), f.mode()), Rev: f.rev, GraceEnds: t.graceEndFor(f.id())}
+func (t *turn) carriedFriend(f *friend) protocol.CarriedFriend {
+	c := protocol.CarriedFriend{User: f.id(), Node: f.node, Share: t.shareOf(f.id(), f.mode()), Rev: f.rev, GraceEnds: t.graceEndFor(f.id())}
 	if f.has(spoke) {
 		c.Version = model.Version(f.versionHigh)<<32 | model.Version(f.versionLow)
 	}
 	if f.has(near) {
 		shown := f.slot.shown.Copy()
 		shown.Born = 0
-		c.Near = &actors.CarriedNear{
+		c.Near = &protocol.CarriedNear{
 			At: f.at, Shown: shown, Heard: f.slot.heard, Exit: f.exit,
 			Follows: f.has(follows), Hides: f.has(hides), Fades: f.has(fades), Jumped: f.has(jumped), Unseen: f.has(unseen),
 		}
@@ -93,7 +93,7 @@ func (s *State) shareOf(id presence.UserID, mode presence.Mode) model.Share {
 
 // takeOver continues with the friend table of the previous home, and greets everybody in it.
 // The user is located and has no friends yet.
-func (t *turn) takeOver(c *actors.Carried) {
+func (t *turn) takeOver(c *protocol.Carried) {
 	x := t.extra
 	x.syncing = nil
 	asOf := c.Latest
@@ -107,7 +107,7 @@ func (t *turn) takeOver(c *actors.Carried) {
 	if a := t.area; a != nil && a.shown != nil {
 		a.taken = a.shown.TS
 	}
-	t.loadLifts(&actors.FriendsLoaded{All: c.All, Lifts: c.Lifts})
+	t.loadLifts(&protocol.FriendsLoaded{All: c.All, Lifts: c.Lifts})
 	if m := c.Meeting; m != nil && m.Until > t.now && t.cfg.Strangers != nil {
 		t.goMeeting(m.Meeting)
 		d := t.meets()
@@ -139,7 +139,7 @@ func (t *turn) takeOver(c *actors.Carried) {
 
 // commonRev returns the Rev that most friends have, if there is one: State.read of the
 // previous home. Any of their Revs is safe in its place. (Boyer and Moore's majority vote.)
-func commonRev(friends []actors.CarriedFriend) (rev uint32) {
+func commonRev(friends []protocol.CarriedFriend) (rev uint32) {
 	lead := 0
 	for i := range friends {
 		if lead == 0 {
@@ -154,7 +154,7 @@ func commonRev(friends []actors.CarriedFriend) (rev uint32) {
 	return rev
 }
 
-func (t *turn) takeFriend(c *actors.CarriedFriend, asOf uint64) {
+func (t *turn) takeFriend(c *protocol.CarriedFriend, asOf uint64) {
 	f, _ := t.add(c.User)
 	f.node = c.Node
 	t.setShare(f, c.Share, revision.Full(c.Rev, asOf))

@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -44,9 +45,9 @@ func TestU6_FixesSentAgainByAFastClockAreNotNewer(t *testing.T) {
 		tw.batch("bob", five)
 	}
 	tw.told("ann")
-	require.Equal(t, uint64(5), tw.world.Counts[actors.FixDuplicate])
-	require.Equal(t, uint64(10), tw.world.Counts[actors.FixLate])
-	require.Equal(t, uint64(12), tw.world.Counts[actors.FixFuture])
+	require.Equal(t, uint64(5), tw.world.Counts[protocol.FixDuplicate])
+	require.Equal(t, uint64(10), tw.world.Counts[protocol.FixLate])
+	require.Equal(t, uint64(12), tw.world.Counts[protocol.FixFuture])
 	tw.batch("bob", fast(1, home)) // installed anew: counts from 1, later by its own clock
 	tw.told("ann", "enter bob 0 m")
 }
@@ -132,7 +133,7 @@ func TestU9_WhoLeavesIsGoneAfterTheGraceWhateverCameBefore(t *testing.T) {
 		old := tw.connect("bob", "phone")
 		tw.fix("bob", home)
 		conn := tw.connect("bob", "phone")
-		tw.world.Send(tw.at("bob"), &actors.Report{Batch: &model.Batch{Device: "phone", Conn: old, Fixes: []model.Fix{{At: home, Seq: 99, TS: presence.Millis(tw.world.Now.UnixMilli())}}}})
+		tw.world.Send(tw.at("bob"), &protocol.Report{Batch: &model.Batch{Device: "phone", Conn: old, Fixes: []model.Fix{{At: home, Seq: 99, TS: presence.Millis(tw.world.Now.UnixMilli())}}}})
 		tw.disconnect("bob", conn)
 		tw.wait(31 * time.Second)
 		tw.told("ann", "enter bob 0 m", "gone bob offline")
@@ -140,7 +141,7 @@ func TestU9_WhoLeavesIsGoneAfterTheGraceWhateverCameBefore(t *testing.T) {
 	t.Run("a tracker over HTTP keeps the user present when a phone has come and gone", func(t *testing.T) {
 		tw := start()
 		tracker := func() {
-			tw.world.Start(tw.at("bob"), &actors.Report{Batch: &model.Batch{Device: "tracker", Conn: model.FirstWaiter + 7, Fixes: []model.Fix{{At: home, Seq: 1, TS: presence.Millis(tw.world.Now.UnixMilli())}}}})
+			tw.world.Start(tw.at("bob"), &protocol.Report{Batch: &model.Batch{Device: "tracker", Conn: model.FirstWaiter + 7, Fixes: []model.Fix{{At: home, Seq: 1, TS: presence.Millis(tw.world.Now.UnixMilli())}}}})
 		}
 		tracker()
 		conn := tw.connect("bob", "phone")
@@ -161,7 +162,7 @@ func TestU2_InaccurateFirstFixBringsAnEmptyView(t *testing.T) {
 	watch := tw.world.Watch
 	tw.world.Watch = func(from actors.Address, e *actors.Effect) {
 		watch(from, e)
-		if e.Kind == actors.Push && e.Change.Full && len(e.Change.Near) == 0 {
+		if e.Kind == protocol.PushEffect && protocol.ArgsOf(e).Change.Full && len(protocol.ArgsOf(e).Change.Near) == 0 {
 			full++
 		}
 	}
@@ -177,11 +178,11 @@ func TestErasedWhileConnectingIsSentAway(t *testing.T) {
 	core := user.New(&cfg, 1, 1)
 	var out actors.Outbox
 	now := time.Unix(1000, 0)
-	core.Step(now, &actors.Attach{Conn: 7, Device: "phone"}, &out)
-	core.Step(now, &actors.Report{Batch: &model.Batch{Device: "phone", Conn: 7, Fixes: []model.Fix{{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}}}}, &out)
+	core.Step(now, &protocol.Attach{Conn: 7, Device: "phone"}, &out)
+	core.Step(now, &protocol.Report{Batch: &model.Batch{Device: "phone", Conn: 7, Fixes: []model.Fix{{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}}}}, &out)
 	out.Reset()
-	core.Step(now, &actors.FriendsLoaded{Gone: true}, &out)
-	require.Equal(t, "close conn=7 4001\nstop\n", out.String())
+	core.Step(now, &protocol.FriendsLoaded{Gone: true}, &out)
+	require.Equal(t, "close conn=7 4001\nstop\n", protocol.Text(&out))
 }
 
 func TestU10_StoreOutdoesAChangeFromBefore(t *testing.T) {
@@ -192,16 +193,16 @@ func TestU10_StoreOutdoesAChangeFromBefore(t *testing.T) {
 	tw.world.Loader = noFriends{tw}
 	for _, rev := range []uint64{12, 11} {
 		for _, side := range [][2]presence.PublicID{{"ann", "bob"}, {"bob", "ann"}} {
-			tw.world.Send(tw.at(side[0]), &actors.FriendChanged{
+			tw.world.Send(tw.at(side[0]), &protocol.FriendChanged{
 				Friendship: model.Friendship{Friend: tw.id(side[1]), Rev: rev}, Friends: rev == 11, Reason: model.Left,
 			})
 		}
 		tw.wait(time.Second)
 	}
 	tw.told("ann", "gone bob offline")
-	owed := tw.world.Counts[actors.Owed]
+	owed := tw.world.Counts[protocol.Owed]
 	tw.fix("bob", home)
-	require.Equal(t, owed, tw.world.Counts[actors.Owed])
+	require.Equal(t, owed, tw.world.Counts[protocol.Owed])
 	require.Zero(t, tw.inspect("bob").Online+tw.inspect("ann").Online)
 }
 
@@ -212,7 +213,7 @@ func TestU11_ABlockWhoseNewsWasLostStillLooksLikeOne(t *testing.T) {
 	tw.told("ann", "enter bob 0 m")
 	tw.revs++
 	tw.world.Loader = noFriends{tw}
-	tw.world.Send(tw.at("ann"), &actors.Resync{})
+	tw.world.Send(tw.at("ann"), &protocol.Resync{})
 	tw.wait(time.Second)
 	tw.told("ann", "gone bob offline")
 }
@@ -220,10 +221,10 @@ func TestU11_ABlockWhoseNewsWasLostStillLooksLikeOne(t *testing.T) {
 // noFriends is a store in which nobody is friends any more.
 type noFriends struct{ *town }
 
-func (n noFriends) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
-	return &actors.FriendsLoaded{Self: n.names[id-1], AllRev: n.revs, AsOf: n.revs}
+func (n noFriends) LoadFriends(id presence.UserID) *protocol.FriendsLoaded {
+	return &protocol.FriendsLoaded{Self: n.names[id-1], AllRev: n.revs, AsOf: n.revs}
 }
 
-func (n noFriends) LoadFriend(_, friend presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend, Rev: n.revs}}
+func (n noFriends) LoadFriend(_, friend presence.UserID) *protocol.FriendLoaded {
+	return &protocol.FriendLoaded{Friendship: model.Friendship{Friend: friend, Rev: n.revs}}
 }

@@ -10,12 +10,13 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 func (tw *town) closely(name presence.PublicID) user.Snapshot {
-	s, ok := tw.world.Ask(tw.at(name), func(a actors.Ask) actors.Message { return &actors.Inspect{Ask: a, Closely: true} }).(user.Snapshot)
+	s, ok := tw.world.Ask(tw.at(name), func(a actors.Ask) actors.Message { return &protocol.Inspect{Ask: a, Closely: true} }).(user.Snapshot)
 	require.True(tw.t, ok, "%s does not run", name)
 	return s
 }

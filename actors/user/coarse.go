@@ -1,8 +1,8 @@
 package user
 
 import (
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -79,7 +79,7 @@ type coarseCell struct {
 }
 
 // shownCoarse is shownIn for a user who has only coarse fixes.
-func (t *turn) shownCoarse(c *coarseCell, mode presence.Mode) (shown actors.Shown) {
+func (t *turn) shownCoarse(c *coarseCell, mode presence.Mode) (shown protocol.Shown) {
 	if !t.marked(listRead) { // without Far, such a fix does not make the user read the shares
 		if x := t.extra; x.syncing == nil && !x.unread {
 			t.sync()

@@ -8,19 +8,20 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/testkit/worldtest"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // withLastCell is a store that has the same last cell for every user.
 type withLastCell struct {
-	actorstest.Loader
+	worldtest.Loader
 	cell geo.Point
 }
 
-func (l withLastCell) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
+func (l withLastCell) LoadFriends(id presence.UserID) *protocol.FriendsLoaded {
 	m := l.Loader.LoadFriends(id)
 	m.Places = []model.Place{{Cell: l.cell}}
 	return m
@@ -42,8 +43,8 @@ func TestU26_TheFirstPreciseAreaDoesNotRevealTheStoredCell(t *testing.T) {
 		watch := tw.world.Watch
 		tw.world.Watch = func(from actors.Address, e *actors.Effect) {
 			watch(from, e)
-			if e.Kind == actors.Push && from == tw.at("ann") && e.Change.Far != nil {
-				seen = append(seen, fmt.Sprintf("%d shown, %d gone", len(e.Change.Far.Near), len(e.Change.Far.Gone)))
+			if e.Kind == protocol.PushEffect && from == tw.at("ann") && protocol.ArgsOf(e).Change.Far != nil {
+				seen = append(seen, fmt.Sprintf("%d shown, %d gone", len(protocol.ArgsOf(e).Change.Far.Near), len(protocol.ArgsOf(e).Change.Far.Gone)))
 			}
 		}
 		tw.fix("bob", there, accuracy(10))

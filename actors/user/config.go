@@ -48,7 +48,7 @@ type Config struct {
 
 	// RoomsShared: a room may be served by another node, which the ledger names.
 	RoomsShared bool
-	// RoomCheck is how often Enter is repeated for each room, normally actors.RoomCheck.
+	// RoomCheck is how often Enter is repeated for each room, normally protocol.RoomCheck.
 	// 0 = never, and rooms are known only from Join.
 	RoomCheck time.Duration
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -15,13 +15,13 @@ func crowdedTown(t *testing.T, d time.Duration) *town {
 	tw := newTown(t, 1000, "ann", "bob")
 	tw.connect("ann", "phone")
 	conn := tw.connect("bob", "phone")
-	tw.world.Send(tw.at("bob"), &actors.SetRadius{Radius: 5000})
+	tw.world.Send(tw.at("bob"), &protocol.SetRadius{Radius: 5000})
 	tw.fix("ann", point(t, 50, 10))
 	tw.fix("bob", point(t, 50, 10))
 	tw.told("ann", "enter bob 0 m")
 	end := tw.world.Now.Add(d).UnixMilli()
 	tw.cfg.Crowded = crowdedUntil(func() presence.Millis { return presence.Millis(min(end, tw.world.Now.UnixMilli())) })
-	tw.world.Send(tw.at("bob"), &actors.Detach{Conn: conn, CutOff: true})
+	tw.world.Send(tw.at("bob"), &protocol.Detach{Conn: conn, CutOff: true})
 	return tw
 }
 

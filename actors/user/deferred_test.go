@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -84,9 +85,9 @@ func TestU7_ARoughFixIsShown(t *testing.T) {
 		},
 		"as late from another device that takes the lead": func(d *dot) {
 			conn := d.connect("bob", "page")
-			d.world.Send(d.at("bob"), &actors.TakeLead{Device: "page"})
+			d.world.Send(d.at("bob"), &protocol.TakeLead{Device: "page"})
 			fix := model.Fix{At: geo.Offset(d.home, 600, 0), Seq: 1, TS: presence.Millis(d.world.Now.UnixMilli()), Accuracy: 800}
-			d.world.Send(d.at("bob"), &actors.Report{Batch: &model.Batch{Device: "page", Conn: conn, Fixes: []model.Fix{fix}}})
+			d.world.Send(d.at("bob"), &protocol.Report{Batch: &model.Batch{Device: "page", Conn: conn, Fixes: []model.Fix{fix}}})
 			d.wait(time.Second)
 			d.shows(0)
 			d.wait(7 * time.Minute)
@@ -142,14 +143,14 @@ func TestU7_AnSOSKeepsARecentGoodFix(t *testing.T) {
 		}
 	}
 	own := func() *presence.Position {
-		return d.world.Ask(d.at("bob"), func(a actors.Ask) actors.Message { return &actors.AskPosition{Ask: a} }).(actors.OwnPosition).Fix
+		return d.world.Ask(d.at("bob"), func(a actors.Ask) actors.Message { return &protocol.AskPosition{Ask: a} }).(protocol.OwnPosition).Fix
 	}
 	good := d.shows(0).TS
 	d.next(600, 800)
 	require.Equal(t, good, own().TS, "when it starts")
 	d.wait(time.Minute)
 	require.Equal(t, geo.Offset(d.home, 600, 0), own().At, "a sender who travels may be there by now")
-	d.world.Send(d.at("bob"), &actors.Result{Request: actors.ReadWatchlist{}, Value: &model.Watchlist{Rev: 1, SOS: true}})
+	d.world.Send(d.at("bob"), &actors.Result{Request: protocol.ReadWatchlist{}, Value: &model.Watchlist{Rev: 1, SOS: true}})
 	d.wait(time.Second)
 	require.Equal(t, d.shows(600).At, recorded.At)
 

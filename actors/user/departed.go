@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,10 +16,10 @@ type Departed struct{ User presence.UserID }
 // Step implements actors.Core.
 func (d Departed) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
 	switch m := m.(type) {
-	case *actors.Attach:
-		out.Close(m.Conn, model.Moved)
-	case *actors.Report:
-		out.Call(actors.Forward{User: d.User, Report: m})
+	case *protocol.Attach:
+		protocol.Close(out, m.Conn, model.Moved)
+	case *protocol.Report:
+		out.Call(protocol.Forward{User: d.User, Report: m})
 	}
 	out.Stop()
 }

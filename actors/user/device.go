@@ -3,8 +3,8 @@ package user
 import (
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -62,7 +62,7 @@ func (t *turn) quitAfter(at presence.Millis) {
 }
 
 // onAttach adds a connection.
-func (t *turn) onAttach(m *actors.Attach) {
+func (t *turn) onAttach(m *protocol.Attach) {
 	t.marks &^= expected
 	if x := t.extra; x != nil && x.offerEnds != 0 { // this connection is newer than the offer's
 		x.offerEnds = 0
@@ -89,19 +89,19 @@ func (t *turn) onAttach(m *actors.Attach) {
 	if t.radius != before {
 		full = 0 // everybody's view has changed
 	}
-	t.out.Welcome(m.Conn, &model.Welcome{Session: t.session, Radius: t.radius, ExitRadius: model.ExitRadius(t.radius)})
+	protocol.Welcome(t.out, m.Conn, &model.Welcome{Session: t.session, Radius: t.radius, ExitRadius: model.ExitRadius(t.radius)})
 	if t.position != nil && !t.settling() {
 		t.pushFull(full)
 	}
 	if d := t.meets(); d != nil && d.shown != nil {
-		t.out.Notify(m.Conn, model.Notice{Kind: model.Looked, Lookout: d.shown})
+		protocol.Notify(t.out, m.Conn, model.Notice{Kind: model.Looked, Lookout: d.shown})
 	}
 	t.announce()
 }
 
 // disconnect closes a connection that another takes the place of.
 func (t *turn) disconnect(conn model.ConnID) {
-	t.out.Close(conn, model.Replaced)
+	protocol.Close(t.out, conn, model.Replaced)
 	t.gone(conn)
 }
 
@@ -119,7 +119,7 @@ func (t *turn) gone(conn model.ConnID) bool {
 
 // onDetach takes a connection away. Friends notice nothing unless it was the
 // last one and none comes back within Grace.
-func (t *turn) onDetach(m *actors.Detach) {
+func (t *turn) onDetach(m *protocol.Detach) {
 	if !t.gone(m.Conn) {
 		return
 	}
@@ -144,7 +144,7 @@ func (t *turn) signOff() {
 	t.delist()
 	t.publishEnd()
 	t.leaveStrangers()
-	told := &actors.Told{Kind: actors.SignedOff}
+	told := &protocol.Told{Kind: protocol.SignedOff}
 	t.address(told, met)
 	for i := range t.everyone() {
 		t.out.Send(t.active[i].address(), told)
@@ -153,7 +153,7 @@ func (t *turn) signOff() {
 }
 
 // onErased ends the session of a user who no longer exists.
-func (t *turn) onErased(m *actors.Erased) {
+func (t *turn) onErased(m *protocol.Erased) {
 	t.out.Reply(m.Ask, true)
 	t.partRooms(presence.WhyLeft)
 	t.vanish()
@@ -163,7 +163,7 @@ func (t *turn) onErased(m *actors.Erased) {
 func (t *turn) vanish() {
 	t.withdrawFeed()
 	for _, conn := range t.Connections() {
-		t.out.Close(conn, model.Unauthorized)
+		protocol.Close(t.out, conn, model.Unauthorized)
 	}
 	t.signOff()
 }
@@ -192,7 +192,7 @@ type Snapshot struct {
 }
 
 // onInspect answers with a Snapshot.
-func (t *turn) onInspect(m *actors.Inspect) {
+func (t *turn) onInspect(m *protocol.Inspect) {
 	state, heard, still := presence.Stale, t.heard, t.still
 	reported := t.set.LastHeard(new(t.context()))
 	// Friends read this. Whether a report has renewed a withheld position depends on where that is (U26).

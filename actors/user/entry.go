@@ -3,8 +3,8 @@ package user
 import (
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -25,7 +25,7 @@ func (e *entryState) empty() bool { return e.announceAt == 0 && e.name == "" && 
 
 // unseenFriends returns m without the friendships that a read before the first position has seen. The
 // store learns of that read only with the first report, and may answer this one before that.
-func (e *entryState) unseenFriends(m *actors.FriendsLoaded) *actors.FriendsLoaded {
+func (e *entryState) unseenFriends(m *protocol.FriendsLoaded) *protocol.FriendsLoaded {
 	if e.readAsOf == 0 {
 		return m
 	}
@@ -85,7 +85,7 @@ func (t *turn) refresh() {
 	}
 }
 
-func (t *turn) cache(first bool) { t.out.Cache(t.entry(first)) }
+func (t *turn) cache(first bool) { protocol.Cache(t.out, t.entry(first)) }
 
 // entry says at which node the user is, and where, no closer than everybody may know:
 // it is shown to nobody, but a Redis may keep it on a disk.
@@ -123,22 +123,22 @@ func (t *turn) cachesPosition() bool {
 // delist takes the entry back.
 func (t *turn) delist() {
 	if t.listed || t.cfg.Routed && t.public() != "" { // the claim wrote one
-		t.out.Uncache(&model.Entry{User: t.public(), Session: t.session})
+		protocol.Uncache(t.out, &model.Entry{User: t.public(), Session: t.session})
 	}
 }
 
 // onSuperseded hands the user over to a later session elsewhere: that has the
 // entry now, and tells friends whatever there is to tell.
-func (t *turn) onSuperseded(m *actors.Superseded) {
+func (t *turn) onSuperseded(m *protocol.Superseded) {
 	if m.Session <= t.session { // it was meant for one that has ended
 		return
 	}
 	if t.cfg.Routed {
-		t.out.Call(actors.Park{User: t.id, Checkpoint: t.checkpoint()})
+		t.out.Call(protocol.Park{User: t.id, Checkpoint: t.checkpoint()})
 		t.forwardPosition(m.Session)
 	}
 	t.said++
-	displaced := &actors.Displaced{From: t.id, Version: model.Version(t.session) + model.Version(t.said)}
+	displaced := &protocol.Displaced{From: t.id, Version: model.Version(t.session) + model.Version(t.said)}
 	for i := range t.everyone() {
 		t.out.Send(t.active[i].address(), displaced)
 	}
@@ -157,12 +157,12 @@ func (t *turn) forwardPosition(later model.Session) {
 	reported := leader != nil && t.position != nil && !t.marked(restored|late) && !t.set.Recalled() && !t.set.Superseded()
 	if began := presence.Millis(later / 1000); reported && t.heard > began {
 		b := &model.Batch{User: t.id, Device: leader.ID, Conn: foreignSocket, Fixes: []model.Fix{position.FixOf(t.position)}, Received: presence.Micros(t.now) * 1000}
-		t.out.Call(actors.Forward{User: t.id, Report: NewReport(b)})
+		t.out.Call(protocol.Forward{User: t.id, Report: NewReport(b)})
 	}
 }
 
 // onCacheLost writes the entry again. A lookup since the loss may have missed friends.
-func (t *turn) onCacheLost(m *actors.CacheLost) {
+func (t *turn) onCacheLost(m *protocol.CacheLost) {
 	if !t.listed {
 		return
 	}
@@ -189,7 +189,7 @@ func (s *State) lookedAt() presence.Millis { return presence.Millis(s.looked) * 
 func (t *turn) handOver() {
 	t.disappear()
 	for _, conn := range t.Connections() {
-		t.out.Close(conn, model.Moved)
+		protocol.Close(t.out, conn, model.Moved)
 	}
 	t.out.Stop()
 }
@@ -201,12 +201,12 @@ func (t *turn) locate(friends []model.Friendship) {
 		ids[i] = friends[i].Friend
 	}
 	if !t.cfg.Cached {
-		t.out.Locate(ids)
+		protocol.Locate(t.out, ids)
 		return
 	}
 	names := make([]presence.PublicID, len(friends))
 	for i := range friends {
 		names[i] = friends[i].Public
 	}
-	t.out.LocateNamed(ids, names)
+	protocol.LocateNamed(t.out, ids, names)
 }

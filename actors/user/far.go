@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -38,22 +39,22 @@ func (v *farView) empty() bool { return v == nil }
 // stepFar handles the messages that concern far friends, and reports whether m is one.
 func (t *turn) stepFar(m actors.Message) bool {
 	switch m := m.(type) {
-	case *actors.WatchFar:
+	case *protocol.WatchFar:
 		t.onWatchFar(m)
-	case *actors.SetView:
+	case *protocol.SetView:
 		t.onSetView(m)
-	case *actors.ListFriends:
+	case *protocol.ListFriends:
 		t.onListFriends(m)
-	case *actors.Subscribe:
+	case *protocol.Subscribe:
 		t.onSubscribe(m)
-	case *actors.Subscribed:
+	case *protocol.Subscribed:
 		if p := t.pinOf(m.From); p != nil {
 			p.confirmedUntil = t.now + subscriptionLease
 		}
-	case *actors.SaveLastKnown: // see also keepLastKnown
+	case *protocol.SaveLastKnown: // see also keepLastKnown
 		t.keepNow(0)
 	case *actors.Result:
-		request, ok := m.Request.(*actors.ReadLastKnown)
+		request, ok := m.Request.(*protocol.ReadLastKnown)
 		if ok {
 			t.onLastKnownRead(request, m)
 		}
@@ -82,10 +83,10 @@ func (t *turn) stopFar(conn model.ConnID) {
 	}
 }
 
-func (t *turn) onWatchFar(m *actors.WatchFar) {
+func (t *turn) onWatchFar(m *protocol.WatchFar) {
 	t.stopFar(m.Conn)
 	if !m.On {
-		t.out.Push(m.Conn, &model.Change{Far: &model.Change{Full: true}})
+		protocol.Push(t.out, m.Conn, &model.Change{Far: &model.Change{Full: true}})
 		return
 	}
 	v := t.openFar()
@@ -97,7 +98,7 @@ func (t *turn) onWatchFar(m *actors.WatchFar) {
 	v.joining = append(v.joining, m.Conn)
 }
 
-func (t *turn) onListFriends(m *actors.ListFriends) {
+func (t *turn) onListFriends(m *protocol.ListFriends) {
 	v := t.openFar()
 	if len(v.asks) >= maxFarAsks {
 		t.replyFriends(v, m.Ask)
@@ -153,7 +154,7 @@ func (t *turn) pushFar(v *farView) {
 	change := v.change
 	v.change = model.Change{}
 	for _, conn := range v.conns {
-		t.out.Push(conn, &model.Change{Far: &change})
+		protocol.Push(t.out, conn, &model.Change{Far: &change})
 	}
 }
 
@@ -170,7 +171,7 @@ func (t *turn) settleFar(v *farView) {
 		return
 	}
 	for _, conn := range v.joining {
-		t.out.Push(conn, &model.Change{Far: &model.Change{Full: true, Near: t.appendPins(nil, v)}})
+		protocol.Push(t.out, conn, &model.Change{Far: &model.Change{Full: true, Near: t.appendPins(nil, v)}})
 	}
 	for _, ask := range v.asks {
 		t.replyFriends(v, ask)
@@ -196,7 +197,7 @@ func (t *turn) closeFar() {
 	t.slim()
 }
 
-func (t *turn) newSubscribe() *actors.Subscribe {
+func (t *turn) newSubscribe() *protocol.Subscribe {
 	t.said++
-	return &actors.Subscribe{From: t.id, Version: model.Version(t.session) + model.Version(t.said)}
+	return &protocol.Subscribe{From: t.id, Version: model.Version(t.session) + model.Version(t.said)}
 }

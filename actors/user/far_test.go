@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -31,9 +32,9 @@ func newFarTown(t *testing.T) *farTown {
 		switch {
 		case e.Kind == actors.Send:
 			tw.sent++
-		case e.Kind == actors.Push && e.Change.Far != nil:
-			tw.screen.push(e.Change.Far)
-			tw.gone = append(tw.gone, e.Change.Far.Gone...)
+		case e.Kind == protocol.PushEffect && protocol.ArgsOf(e).Change.Far != nil:
+			tw.screen.push(protocol.ArgsOf(e).Change.Far)
+			tw.gone = append(tw.gone, protocol.ArgsOf(e).Change.Far.Gone...)
 			tw.pushes++
 		}
 	}
@@ -46,7 +47,7 @@ func newFarTown(t *testing.T) *farTown {
 }
 
 func (tw *farTown) look(on bool) {
-	tw.world.Send(tw.at("ann"), &actors.WatchFar{Conn: tw.phones["ann"], On: on})
+	tw.world.Send(tw.at("ann"), &protocol.WatchFar{Conn: tw.phones["ann"], On: on})
 	tw.wait(2 * time.Second)
 }
 
@@ -97,7 +98,7 @@ func TestU19_PinsAreRemovedAtOnce(t *testing.T) {
 		"viewer hides": {model.Hidden, func(tw *farTown) { tw.share("ann", "bob", presence.None, 0) }},
 		"comes near":   {model.Away, func(tw *farTown) { tw.fix("bob", tw.home) }},
 		"unfriended": {model.Unfriended, func(tw *farTown) {
-			tw.world.Send(tw.at("ann"), &actors.FriendChanged{Friendship: model.Friendship{Friend: tw.id("bob"), Rev: 9}, Reason: model.Unfriended})
+			tw.world.Send(tw.at("ann"), &protocol.FriendChanged{Friendship: model.Friendship{Friend: tw.id("bob"), Rev: 9}, Reason: model.Unfriended})
 		}},
 		"stale": {model.Silent, func(tw *farTown) {
 			tw.still("bob")
@@ -194,8 +195,8 @@ func TestU19_PinsEqualTheTwinsInRandomWorlds(t *testing.T) {
 		watch := s.world.Watch
 		s.world.Watch = func(from actors.Address, e *actors.Effect) {
 			watch(from, e)
-			if screen := s.screens[e.Conn]; e.Kind == actors.Push && e.Change.Far != nil && screen != nil {
-				screen.push(e.Change.Far)
+			if screen := s.screens[protocol.ArgsOf(e).Conn]; e.Kind == protocol.PushEffect && protocol.ArgsOf(e).Change.Far != nil && screen != nil {
+				screen.push(protocol.ArgsOf(e).Change.Far)
 			}
 		}
 		s.alsoHappens, s.alsoCompare = s.toggle, s.comparePins
@@ -219,7 +220,7 @@ func (s farScene) toggle(p *person) {
 		if on {
 			s.screens[c.conn] = &client{welcome: true}
 		}
-		s.world.Send(actors.User(p.id), &actors.WatchFar{Conn: c.conn, On: on})
+		s.world.Send(protocol.User(p.id), &protocol.WatchFar{Conn: c.conn, On: on})
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -35,7 +36,7 @@ func (s *State) pinOf(id presence.UserID) *pin {
 }
 
 // movePin records a friend's newest position.
-func (t *turn) movePin(m *actors.Told) {
+func (t *turn) movePin(m *protocol.Told) {
 	if p := t.pinOf(m.From); p != nil {
 		p.heard, p.fadesAt = m.Heard, 0
 		if !samePosition(p.position, m.Position) {
@@ -64,15 +65,15 @@ func (t *turn) dropPin(id presence.UserID, reason model.Reason) {
 // follows a new session or lost messages, so it renews the subscription.
 func (t *turn) reviewPins(v *farView, m actors.Message) {
 	switch m := m.(type) {
-	case *actors.Told:
+	case *protocol.Told:
 		t.reviewPin(v, t.find(m.From), m.Answer)
-	case *actors.Hello:
+	case *protocol.Hello:
 		t.reviewPin(v, t.find(m.Told.From), true)
-	case *actors.Subscribed:
+	case *protocol.Subscribed:
 		t.reviewPin(v, t.find(m.From), false)
-	case *actors.Subscribe, *actors.News:
+	case *protocol.Subscribe, *protocol.News:
 	default:
-		_, greeted := m.(*actors.Located)
+		_, greeted := m.(*protocol.Located)
 		renew := greeted || t.now >= v.renewAt
 		if renew {
 			v.renewAt = t.now + subscriptionRenewal

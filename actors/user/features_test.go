@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -81,16 +82,16 @@ func setNonzero(t *testing.T, path string, v reflect.Value) {
 
 // The read of a friendship fails, and the friend's node dies before the retry.
 func TestU13_AnAbandonedReadEndsItsBackoff(t *testing.T) {
-	var died actors.NodesDied
+	var died protocol.NodesDied
 	died.Nodes.Add(3)
-	loaded := &actors.FriendsLoaded{Self: "ann"}
+	loaded := &protocol.FriendsLoaded{Self: "ann"}
 	failure := []actors.Message{
-		&actors.Told{From: 2, Node: 3, Version: 1, Kind: actors.NoPosition},
-		&actors.FriendLoaded{Friendship: model.Friendship{Friend: 2}, Err: errors.New("the store is down")},
+		&protocol.Told{From: 2, Node: 3, Version: 1, Kind: protocol.NoPosition},
+		&protocol.FriendLoaded{Friendship: model.Friendship{Friend: 2}, Err: errors.New("the store is down")},
 	}
 	for name, c := range map[string]struct{ before, after []actors.Message }{
-		"alone":           {[]actors.Message{loaded, &actors.Located{}}, []actors.Message{&died}},
-		"during a lookup": {[]actors.Message{loaded}, []actors.Message{&died, &actors.Located{}}},
+		"alone":           {[]actors.Message{loaded, &protocol.Located{}}, []actors.Message{&died}},
+		"during a lookup": {[]actors.Message{loaded}, []actors.Message{&died, &protocol.Located{}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg, now := Default(), time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
@@ -101,7 +102,7 @@ func TestU13_AnAbandonedReadEndsItsBackoff(t *testing.T) {
 				}
 			}
 			fix := model.Fix{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}
-			step(&actors.Report{Batch: &model.Batch{User: 1, Fixes: []model.Fix{fix}}})
+			step(&protocol.Report{Batch: &model.Batch{User: 1, Fixes: []model.Fix{fix}}})
 			step(c.before...)
 			step(failure...)
 			require.EqualValues(t, 1, s.extra.failures)

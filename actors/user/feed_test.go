@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -41,8 +42,8 @@ func (u *feedUser) step(m actors.Message) (fed string) {
 			fed += fmt.Sprintf("%s %s %.0f;", v.Name, v.Precision, geo.Distance(u.centre, v.At))
 		case *model.FeedWithdrawal:
 			fed += "withdraw;"
-		case *actors.Remembering:
-			fed += u.step(&actors.Remembered{})
+		case *protocol.Remembering:
+			fed += u.step(&protocol.Remembered{})
 		}
 	}
 	return fed
@@ -52,21 +53,21 @@ func (u *feedUser) in(d time.Duration) presence.Millis {
 	return presence.Millis(u.now.Add(d).UnixMilli())
 }
 
-func (u *feedUser) report(metres float64) *actors.Report {
+func (u *feedUser) report(metres float64) *protocol.Report {
 	u.now, u.seq = u.now.Add(10*time.Second), u.seq+1
 	fix := model.Fix{At: geo.Offset(u.centre, metres, 0), Seq: u.seq, TS: u.in(0)}
-	return &actors.Report{Batch: &model.Batch{Device: "phone", Received: presence.Micros(u.now.UnixMicro()), Fixes: []model.Fix{fix}}}
+	return &protocol.Report{Batch: &model.Batch{Device: "phone", Received: presence.Micros(u.now.UnixMicro()), Fixes: []model.Fix{fix}}}
 }
 
 func (u *feedUser) fix(metres float64) string { return u.step(u.report(metres)) }
 
 func (u *feedUser) load(mode presence.Mode, rev uint64) string {
-	return u.step(&actors.FriendsLoaded{Self: "ann", AsOf: 1, All: model.Share{Mode: mode}, AllRev: rev}) + u.step(&actors.Located{})
+	return u.step(&protocol.FriendsLoaded{Self: "ann", AsOf: 1, All: model.Share{Mode: mode}, AllRev: rev}) + u.step(&protocol.Located{})
 }
 
 func (u *feedUser) share(s model.Share) string {
 	u.seq++
-	return u.step(&actors.ShareChanged{Share: s, Rev: u.seq})
+	return u.step(&protocol.ShareChanged{Share: s, Rev: u.seq})
 }
 
 func (u *feedUser) tick(after time.Duration) string {
@@ -85,9 +86,9 @@ func TestU20_FirstFixWaitsForTheSettings(t *testing.T) {
 		presence.Exact: "ann exact 20;", presence.Area: "withdraw;ann area 0;", presence.None: "withdraw;",
 	} {
 		u := newFeedUser(t, 1)
-		require.Empty(t, u.fix(10)+u.step(&actors.FriendsLoaded{Err: errors.New("down")})+u.fix(20)+u.tick(time.Second))
+		require.Empty(t, u.fix(10)+u.step(&protocol.FriendsLoaded{Err: errors.New("down")})+u.fix(20)+u.tick(time.Second))
 		require.Equal(t, want, u.load(mode, 1))
-		require.Empty(t, u.step(&actors.Resync{})+u.load(mode, 1), "a resync repeats nothing")
+		require.Empty(t, u.step(&protocol.Resync{})+u.load(mode, 1), "a resync repeats nothing")
 	}
 	u := newFeedUser(t, 1)
 	require.Equal(t, "withdraw;", u.fix(10)+u.share(model.Share{Mode: presence.None})+u.load(presence.Exact, 0), "hiding overtakes the load")
@@ -98,8 +99,8 @@ func TestU20_Hiding(t *testing.T) {
 	require.Equal(t, "withdraw;", u.share(model.Share{Mode: presence.None}))
 	require.Empty(t, u.fix(20)+u.tick(5*time.Minute)+u.share(model.Share{}), "a hidden fix is not published later")
 	require.Equal(t, "ann exact 30;", u.fix(30))
-	require.Equal(t, "withdraw;", u.step(&actors.Resync{})+u.load(presence.None, 100)+u.fix(40), "hidden through another node")
-	require.Equal(t, "withdraw;", onlineFeedUser(t).step(&actors.Erased{}))
+	require.Equal(t, "withdraw;", u.step(&protocol.Resync{})+u.load(presence.None, 100)+u.fix(40), "hidden through another node")
+	require.Equal(t, "withdraw;", onlineFeedUser(t).step(&protocol.Erased{}))
 }
 
 func TestU20_TimedShareEndsBeforeItsTick(t *testing.T) {
@@ -122,7 +123,7 @@ func TestU20_OnlyLiveFixesOfUsers(t *testing.T) {
 	older, newer, coarse := u.report(20), u.report(30), u.report(40)
 	coarse.Batch.Fixes[0].Accuracy = 2 * presence.CoarseAccuracy
 	require.Equal(t, "ann exact 30;", u.step(newer))
-	require.Empty(t, u.step(newer)+u.step(older)+u.step(coarse)+u.step(&actors.Rest{Device: "phone"})+u.fix(90_000))
+	require.Empty(t, u.step(newer)+u.step(older)+u.step(coarse)+u.step(&protocol.Rest{Device: "phone"})+u.fix(90_000))
 
 	u = newFeedUser(t, 1)
 	restored := u.report(10)

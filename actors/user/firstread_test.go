@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -24,18 +25,18 @@ func TestU28_ALateFirstFixReachesTheFriendsOfAnEarlierRead(t *testing.T) {
 		s.Step(now, m, out)
 	}
 	friends := []model.Friendship{{Friend: old, Rev: 1}, {Friend: recent, Rev: 9}}
-	step(0, &actors.Attach{Conn: 1, Device: "phone"})
+	step(0, &protocol.Attach{Conn: 1, Device: "phone"})
 	step(time.Second, &actors.Tick{})
-	step(0, &actors.FriendsLoaded{Self: "ann", Friends: friends[:1], AsOf: 8, Lead: &model.Lead{User: 1}})
+	step(0, &protocol.FriendsLoaded{Self: "ann", Friends: friends[:1], AsOf: 8, Lead: &model.Lead{User: 1}})
 
 	fix := model.Fix{Seq: 1, At: geo.Point{Lat: 525e6, Lng: 134e6}, TS: presence.Millis(now.Add(time.Minute).UnixMilli()), Accuracy: 10}
 	step(time.Hour, NewReport(&model.Batch{User: 1, Device: "phone", Conn: 1, Fixes: []model.Fix{fix}}))
-	step(0, &actors.FriendsLoaded{Self: "ann", Friends: friends, AsOf: 13, Lead: &model.Lead{User: 1}})
-	step(0, &actors.Located{Asked: []presence.UserID{old, recent}, Online: []presence.UserID{old, recent}})
+	step(0, &protocol.FriendsLoaded{Self: "ann", Friends: friends, AsOf: 13, Lead: &model.Lead{User: 1}})
+	step(0, &protocol.Located{Asked: []presence.UserID{old, recent}, Online: []presence.UserID{old, recent}})
 
 	shown := map[presence.UserID]bool{}
 	for _, e := range out.Effects {
-		if hello, ok := e.Message.(*actors.Hello); ok {
+		if hello, ok := e.Message.(*protocol.Hello); ok {
 			shown[presence.UserID(e.To.ID)] = hello.Told.Position != nil
 		}
 	}
@@ -58,11 +59,11 @@ func TestU28_TheRecordDoesNotCountAnOvertakenFriendshipAsOld(t *testing.T) {
 	}
 	fix := model.Fix{Seq: 1, At: geo.Point{Lat: 525e6, Lng: 134e6}, TS: presence.Millis(now.UnixMilli()), Accuracy: 10}
 	step(NewReport(&model.Batch{User: 1, Device: "phone", Fixes: []model.Fix{fix}}))
-	step(&actors.FriendsLoaded{Self: "ann", AsOf: 8, Lead: &model.Lead{User: 1}})
-	step(&actors.Located{})
+	step(&protocol.FriendsLoaded{Self: "ann", AsOf: 8, Lead: &model.Lead{User: 1}})
+	step(&protocol.Located{})
 
-	step(&actors.ShareChanged{Friend: 2, Share: model.Share{Mode: presence.Area}, Rev: 10})
+	step(&protocol.ShareChanged{Friend: 2, Share: model.Share{Mode: presence.Area}, Rev: 10})
 	require.EqualValues(t, 10, stored.Rev)
-	step(&actors.FriendChanged{Friendship: model.Friendship{Friend: 3, Rev: 9}, Friends: true})
+	step(&protocol.FriendChanged{Friendship: model.Friendship{Friend: 3, Rev: 9}, Friends: true})
 	require.EqualValues(t, 8, stored.Rev)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -63,7 +64,7 @@ func (f *friend) id() presence.UserID { return f.user }
 
 // address is where f's actor is.
 func (f *friend) address() actors.Address {
-	return actors.Address{Kind: actors.UserKind, Node: f.node, ID: uint64(f.id())}
+	return actors.Address{Kind: protocol.UserKind, Node: f.node, ID: uint64(f.id())}
 }
 
 // newFriend returns an entry for id, which is at most presence.MaxUserID.

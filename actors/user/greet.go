@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -129,11 +129,11 @@ func (t *turn) repeatGreetings() {
 		ids[i], names[i] = g.id, g.name
 	}
 	x.syncing = &syncing{sought: ids}
-	t.out.LocateNamed(ids, names)
+	protocol.LocateNamed(t.out, ids, names)
 }
 
 // onSought greets the silent friends again, and drops those who are offline.
-func (t *turn) onSought(sync *syncing, m *actors.Located) {
+func (t *turn) onSought(sync *syncing, m *protocol.Located) {
 	online, repeated := homesOf(m), 0
 	for _, id := range sync.sought {
 		g := t.pendingGreeting(id)
@@ -156,13 +156,13 @@ func (t *turn) onSought(sync *syncing, m *actors.Located) {
 		repeated++
 	}
 	if repeated > 0 && t.cfg.Routed {
-		t.out.Call(actors.GreetedAgain(repeated))
+		t.out.Call(protocol.GreetedAgain(repeated))
 	}
 	t.greetLater()
 }
 
 // onLinksBroke greets the friends at these nodes again. Their side does the same.
-func (t *turn) onLinksBroke(m *actors.LinksBroke) {
+func (t *turn) onLinksBroke(m *protocol.LinksBroke) {
 	if slices.ContainsFunc(t.rooms(), func(in inRoom) bool { return m.With.Has(in.node) }) {
 		t.reviewRooms()
 	}
@@ -182,7 +182,7 @@ func (t *turn) onLinksBroke(m *actors.LinksBroke) {
 }
 
 // onDisplaced looks for a friend whose session has lost to a later one, unless that has spoken.
-func (t *turn) onDisplaced(m *actors.Displaced) {
+func (t *turn) onDisplaced(m *protocol.Displaced) {
 	if f := t.find(m.From); f != nil && f.supersedes(m.Version) {
 		t.expect(f)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -39,29 +40,29 @@ func (h *handoverState) offerEndsAt() presence.Millis { return presence.Millis(h
 // betweenHomes handles the messages about the user's home and those of friends, and reports whether m is one.
 func (t *turn) betweenHomes(m actors.Message) bool {
 	switch m := m.(type) {
-	case *actors.Superseded:
+	case *protocol.Superseded:
 		t.onSuperseded(m)
-	case *actors.Claimed:
+	case *protocol.Claimed:
 		t.onClaimed(m)
-	case *actors.HandOver:
+	case *protocol.HandOver:
 		t.onHandOver(m)
-	case *actors.Offer:
+	case *protocol.Offer:
 		t.onOffer(m)
-	case *actors.Displaced:
+	case *protocol.Displaced:
 		t.onDisplaced(m)
-	case *actors.CacheLost:
+	case *protocol.CacheLost:
 		t.onCacheLost(m)
-	case *actors.Renew:
+	case *protocol.Renew:
 		t.onRenew(m)
-	case *actors.LinksBroke:
+	case *protocol.LinksBroke:
 		t.onLinksBroke(m)
-	case *actors.NodesUnreachable:
+	case *protocol.NodesUnreachable:
 		t.onNodesUnreachable(m)
-	case *actors.NodesDied:
+	case *protocol.NodesDied:
 		t.onNodesDied(m)
 	case *abandoned:
 		t.onAbandoned(m)
-	case *actors.Fenced:
+	case *protocol.Fenced:
 		t.handOver()
 	default:
 		return false
@@ -70,7 +71,7 @@ func (t *turn) betweenHomes(m actors.Message) bool {
 }
 
 // onClaimed takes the session number of the claim, and continues the previous session.
-func (t *turn) onClaimed(m *actors.Claimed) {
+func (t *turn) onClaimed(m *protocol.Claimed) {
 	if t.said == 0 && !t.listed || m.Session > t.session {
 		t.session = m.Session
 	}
@@ -86,7 +87,7 @@ func (t *turn) onClaimed(m *actors.Claimed) {
 	t.onResync() // an actor that ran already announces its new number
 }
 
-func (t *turn) resume(c *actors.Checkpoint) {
+func (t *turn) resume(c *protocol.Checkpoint) {
 	t.mark(cutOff, c.CutOff)
 	t.quitAfter(c.Until)
 	if c.Radius != 0 {
@@ -162,10 +163,10 @@ func (t *turn) mayBeShown(g greeting) bool {
 	return lostInCrash || contains(c.Near, g.id)
 }
 
-func (t *turn) onOffer(m *actors.Offer) {
+func (t *turn) onOffer(m *protocol.Offer) {
 	answer := t.mobility(m.Device)
 	t.out.Reply(m.Ask, answer)
-	if answer == actors.MoveNow && t.conns > 0 {
+	if answer == protocol.MoveNow && t.conns > 0 {
 		t.more().offerEnds = t.second() + offerSeconds
 		t.wakeBy(t.extra.offerEndsAt())
 	}
@@ -190,14 +191,14 @@ func (t *turn) closeReplaced() {
 }
 
 // mobility says whether the user can follow a new connection of device to another node.
-func (t *turn) mobility(id model.DeviceID) actors.Mobility {
+func (t *turn) mobility(id model.DeviceID) protocol.Mobility {
 	switch {
 	case slices.ContainsFunc(t.devices(), func(d device) bool { return d.Conn != 0 && d.ID != id }):
-		return actors.Stay
+		return protocol.Stay
 	case t.marked(expected), t.located && !t.ready:
-		return actors.MoveLater
+		return protocol.MoveLater
 	}
-	return actors.MoveNow
+	return protocol.MoveNow
 }
 
 // resuming reports whether the first view of a resumed session is still incomplete.
@@ -223,9 +224,9 @@ func (t *turn) greetingsCrossed() bool {
 	return false
 }
 
-func (t *turn) onHandOver(m *actors.HandOver) {
+func (t *turn) onHandOver(m *protocol.HandOver) {
 	if m.Session <= t.session {
-		t.out.Reply(m.Ask, (*actors.Checkpoint)(nil))
+		t.out.Reply(m.Ask, (*protocol.Checkpoint)(nil))
 		return
 	}
 	t.saveLastKnown()
@@ -239,8 +240,8 @@ func (t *turn) onHandOver(m *actors.HandOver) {
 	t.handOver()
 }
 
-func (t *turn) checkpoint() *actors.Checkpoint {
-	c := &actors.Checkpoint{Heard: t.heard, Still: t.still, Tracked: t.marked(tracked), Lasts: t.lasts(), Until: t.quit, Radius: t.radius, Recalled: t.marked(recalled)}
+func (t *turn) checkpoint() *protocol.Checkpoint {
+	c := &protocol.Checkpoint{Heard: t.heard, Still: t.still, Tracked: t.marked(tracked), Lasts: t.lasts(), Until: t.quit, Radius: t.radius, Recalled: t.marked(recalled)}
 	c.Restored, c.Devices, c.Horizon = t.marked(restored), t.set.Checkpoint(new(t.context())), t.friendsSince()
 	if c.CutOff = t.conns > 0 || t.marked(cutOff); t.conns > 0 {
 		c.Until = max(c.Until, t.now+millis(t.cfg.Grace))
@@ -265,7 +266,7 @@ func (t *turn) checkpoint() *actors.Checkpoint {
 	return c
 }
 
-func (t *turn) onRenew(m *actors.Renew) {
+func (t *turn) onRenew(m *protocol.Renew) {
 	if t.listed && t.now-t.heard >= m.Idle {
 		t.cache(false)
 	}

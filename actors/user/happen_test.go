@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -36,7 +37,7 @@ func (s *scene) happen(p *person) {
 	case dice < 91:
 		s.crash(p)
 	case dice < 93:
-		s.world.Send(actors.User(p.id), &actors.Resync{})
+		s.world.Send(protocol.User(p.id), &protocol.Resync{})
 	default:
 		s.pass(time.Duration(s.rng.IntN(5000)) * time.Millisecond)
 	}
@@ -80,7 +81,7 @@ func (s *scene) connect(p *person) {
 	}
 	c := &client{conn: s.conns, owner: p, radius: radius, view: map[presence.PublicID]model.Near{}}
 	s.clients[c.conn] = c
-	s.world.Start(actors.User(p.id), &actors.Attach{Conn: c.conn, Device: device, Radius: radius})
+	s.world.Start(protocol.User(p.id), &protocol.Attach{Conn: c.conn, Device: device, Radius: radius})
 	p.conns[device] = c
 	s.endRadius(p)
 }
@@ -92,7 +93,7 @@ func (s *scene) disconnect(p *person) {
 			continue
 		}
 		delete(p.conns, device)
-		s.world.Send(actors.User(p.id), &actors.Detach{Conn: c.conn})
+		s.world.Send(protocol.User(p.id), &protocol.Detach{Conn: c.conn})
 		if len(p.conns) > 0 {
 			s.endRadius(p)
 		} else {
@@ -159,7 +160,7 @@ func (s *scene) report(p *person, at geo.Point) {
 			p.fixed = fix.TS
 		}
 	}
-	s.world.Start(actors.User(p.id), &actors.Report{Batch: &model.Batch{User: p.id, Device: device, Conn: conn, Fixes: []model.Fix{fix}}})
+	s.world.Start(protocol.User(p.id), &protocol.Report{Batch: &model.Batch{User: p.id, Device: device, Conn: conn, Fixes: []model.Fix{fix}}})
 }
 
 func (s *scene) rest(p *person) {
@@ -170,7 +171,7 @@ func (s *scene) rest(p *person) {
 		p.jumped = false
 	}
 	s.hear(p, s.now())
-	s.world.Start(actors.User(p.id), &actors.Rest{Device: device, Conn: conn})
+	s.world.Start(protocol.User(p.id), &protocol.Rest{Device: device, Conn: conn})
 }
 
 func (s *scene) someRadius() float32 {
@@ -183,7 +184,7 @@ func (s *scene) setRadius(p *person) {
 		for _, c := range p.conns {
 			c.radius = p.radius
 		}
-		s.world.Send(actors.User(p.id), &actors.SetRadius{Radius: p.radius})
+		s.world.Send(protocol.User(p.id), &protocol.SetRadius{Radius: p.radius})
 	}
 }
 
@@ -191,11 +192,11 @@ func (s *scene) setRadius(p *person) {
 // services would.
 func (s *scene) tell(p *person, m actors.Message, now bool) {
 	if now {
-		s.world.Send(actors.User(p.id), m)
+		s.world.Send(protocol.User(p.id), m)
 		return
 	}
 	s.quiet = false
-	s.world.Later(actors.User(p.id), m)
+	s.world.Later(protocol.User(p.id), m)
 }
 
 func (s *scene) someShare(p *person, before model.Share) model.Share {
@@ -220,7 +221,7 @@ func (s *scene) share(p, other *person) {
 	pair.rev = s.rev
 	p.turned = s.now()
 	p.replaceShare(&pair.share[side], s.someShare(p, pair.share[side]), s.now())
-	s.tell(p, &actors.ShareChanged{Friend: other.id, Share: pair.share[side], Rev: pair.rev}, s.rng.IntN(2) == 0 && s.quiet)
+	s.tell(p, &protocol.ShareChanged{Friend: other.id, Share: pair.share[side], Rev: pair.rev}, s.rng.IntN(2) == 0 && s.quiet)
 }
 
 func (s *scene) shareAll(p *person) {
@@ -232,7 +233,7 @@ func (s *scene) shareAll(p *person) {
 		next = model.Share{}
 	}
 	p.replaceShare(&p.all, next, s.now())
-	s.tell(p, &actors.ShareChanged{Share: p.all, Rev: p.allRev}, s.rng.IntN(2) == 0 && s.quiet)
+	s.tell(p, &protocol.ShareChanged{Share: p.all, Rev: p.allRev}, s.rng.IntN(2) == 0 && s.quiet)
 }
 
 func (s *scene) befriend(p, other *person) {
@@ -248,14 +249,14 @@ func (s *scene) befriend(p, other *person) {
 	now := s.rng.IntN(2) == 0 && s.quiet
 	for _, to := range [][2]*person{{p, other}, {other, p}} {
 		row, friends := loader{s}.row(to[0].id, to[1].id)
-		s.tell(to[0], &actors.FriendChanged{Friendship: row, Friends: friends, Reason: model.Unfriended}, now)
+		s.tell(to[0], &protocol.FriendChanged{Friendship: row, Friends: friends, Reason: model.Unfriended}, now)
 	}
 }
 
 // crash takes an actor away as a panic does. Its clients notice.
 func (s *scene) crash(p *person) {
 	if p.running {
-		s.world.Crash(actors.User(p.id))
+		s.world.Crash(protocol.User(p.id))
 		s.vanish(p)
 	}
 }

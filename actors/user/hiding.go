@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -57,10 +57,10 @@ func (t *turn) cutGrace(id presence.UserID) {
 }
 
 // notShared returns the message that announces a hide to f.
-func (s *State) notShared(f *friend) *actors.Told {
-	told := &actors.Told{Kind: actors.NotShared}
+func (s *State) notShared(f *friend) *protocol.Told {
+	told := &protocol.Told{Kind: protocol.NotShared}
 	if s.graceEndFor(f.id()) != 0 {
-		told.Grace = actors.GraceRuns
+		told.Grace = protocol.GraceRuns
 	}
 	return told
 }
@@ -84,7 +84,7 @@ func (t *turn) endGraces() {
 		}
 		delete(x.graces, id)
 		if f := t.find(id); f != nil && f.has(toldHidden) {
-			t.send(f, &actors.Told{Kind: actors.NotShared, Grace: actors.GraceOver}, met)
+			t.send(f, &protocol.Told{Kind: protocol.NotShared, Grace: protocol.GraceOver}, met)
 		}
 	}
 	if x.graces.empty() {
@@ -94,12 +94,12 @@ func (t *turn) endGraces() {
 }
 
 // shownUntil returns when f, who sends the NotShared m, leaves the view at the latest.
-func (t *turn) shownUntil(f *friend, m *actors.Told) presence.Millis {
+func (t *turn) shownUntil(f *friend, m *protocol.Told) presence.Millis {
 	end := t.now + millis(t.cfg.Grace)
 	switch m.Grace {
-	case actors.GraceRuns:
+	case protocol.GraceRuns:
 		return end + graceOverdue
-	case actors.GraceOver:
+	case protocol.GraceOver:
 		return t.now
 	}
 	// The previous home would have announced the hide, so its link is silent, and may have been for 40 s.

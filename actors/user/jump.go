@@ -1,8 +1,8 @@
 package user
 
 import (
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -49,7 +49,7 @@ func (t *turn) noteJump() (ended bool) {
 
 // releaseEvents publishes what was withheld and still applies, and has friends do the same.
 func (t *turn) releaseEvents() {
-	t.made = [8]*actors.Told{}
+	t.made = [8]*protocol.Told{}
 	for i := range t.everyone() {
 		if f := &t.active[i]; t.modeTo(f) == presence.Exact {
 			t.owe(f, asked)

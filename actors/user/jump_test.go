@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 )
 
@@ -63,14 +64,14 @@ func TestU2_FriendWhoLeavesAndReturnsInOneStepStays(t *testing.T) {
 	tw.cfg.MaxSpeed, tw.cfg.Far = 100, true
 	screens := map[model.ConnID]*client{tw.connect("ann", "phone"): {welcome: true}, tw.connect("ann", "desk"): {welcome: true}}
 	tw.world.Watch = func(_ actors.Address, e *actors.Effect) {
-		if screen := screens[e.Conn]; e.Kind == actors.Push && screen != nil {
-			screen.push(e.Change)
+		if screen := screens[protocol.ArgsOf(e).Conn]; e.Kind == protocol.PushEffect && screen != nil {
+			screen.push(protocol.ArgsOf(e).Change)
 		}
 	}
 	home := point(t, 52.52, 13.405)
 	tw.connect("bob", "phone")
-	tw.world.Send(tw.at("bob"), &actors.SetRadius{Radius: 20_000}) // so that he reports from beyond ann's radius
-	tw.world.Send(tw.at("ann"), &actors.WatchFar{Conn: tw.phones["ann"], On: true})
+	tw.world.Send(tw.at("bob"), &protocol.SetRadius{Radius: 20_000}) // so that he reports from beyond ann's radius
+	tw.world.Send(tw.at("ann"), &protocol.WatchFar{Conn: tw.phones["ann"], On: true})
 	tw.fix("bob", geo.Offset(home, 6000, 0))
 	tw.wait(time.Minute)
 	tw.fix("ann", home)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -58,9 +59,9 @@ func (t *turn) keepLastKnown(m actors.Message) (changed bool) {
 	t.noteShared()
 	now := k.urgent || t.now >= k.saveAt
 	switch m.(type) {
-	case *actors.Detach:
+	case *protocol.Detach:
 		now = now || t.conns == 0
-	case *actors.SaveLastKnown:
+	case *protocol.SaveLastKnown:
 		now = true
 	}
 	if now {
@@ -75,15 +76,15 @@ func (t *turn) keepLastKnown(m actors.Message) (changed bool) {
 func (t *turn) nextAudience(m actors.Message) (next *model.Audience) {
 	k := t.last
 	switch m := m.(type) {
-	case *actors.ShareChanged:
+	case *protocol.ShareChanged:
 		next = t.changeAudience(m.Friend, m.Share, m.Rev)
-	case *actors.FriendChanged:
+	case *protocol.FriendChanged:
 		share := m.Friendship.Mine
 		if !m.Friends {
 			share = model.Share{Mode: presence.None}
 		}
 		next = t.changeAudience(m.Friendship.Friend, share, m.Friendship.Rev)
-	case *actors.FriendsLoaded:
+	case *protocol.FriendsLoaded:
 		if m.Err == nil && !m.Gone {
 			next, k.loaded, k.changes = k.audience.Clone(), true, 0
 			next.Set(0, m.All, m.AllRev)

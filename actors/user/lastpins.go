@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -23,11 +24,11 @@ const shortestCheck = presence.Millis(2000)
 // is neither in the near view nor has a live pin.
 type lastPins struct {
 	byFriend map[presence.UserID]*lastPin
-	reading  *actors.ReadLastKnown // under way; nil = none, or its answer will be outdated
-	readAt   presence.Millis       // 0 = not planned
-	held     presence.Millis       // when the last answered read was requested; 0 = byFriend may be incomplete
-	late     presence.Millis       // when the store will have the last late position of a friend
-	awaited  bool                  // the next full list waits for a read
+	reading  *protocol.ReadLastKnown // under way; nil = none, or its answer will be outdated
+	readAt   presence.Millis         // 0 = not planned
+	held     presence.Millis         // when the last answered read was requested; 0 = byFriend may be incomplete
+	late     presence.Millis         // when the store will have the last late position of a friend
+	awaited  bool                    // the next full list waits for a read
 
 	// withdrawn has the friends whose last known position is withdrawn, until a read returns one. Their
 	// pin may still be live, so only the store knows whether it may stay afterwards.
@@ -121,7 +122,7 @@ func (t *turn) withdrawLastPin(v *farView, id presence.UserID) {
 
 // onLastKnownRead takes in the stored positions. One that this view has seen live stays if
 // it is newer, as after a crash of the friend's node, unless the stored one is coarser.
-func (t *turn) onLastKnownRead(request *actors.ReadLastKnown, m *actors.Result) {
+func (t *turn) onLastKnownRead(request *protocol.ReadLastKnown, m *actors.Result) {
 	if t.extra == nil || t.extra.far == nil || t.extra.far.last.reading != request {
 		return
 	}
@@ -164,23 +165,23 @@ func (v *farView) heldFriends() []presence.UserID {
 func (t *turn) reviewLastPins(v *farView, m actors.Message) {
 	outdated, only := t.audienceChanged, presence.UserID(0)
 	switch m := m.(type) {
-	case *actors.Told:
+	case *protocol.Told:
 		only = m.From
-	case *actors.Hello:
+	case *protocol.Hello:
 		only = m.Told.From
-	case *actors.Subscribed:
+	case *protocol.Subscribed:
 		only = m.From
-	case *actors.FriendChanged:
+	case *protocol.FriendChanged:
 		if !m.Friends {
 			t.dropLastPin(m.Friendship.Friend, m.Reason)
 			outdated = true
 		}
-	case *actors.Withdrawn:
+	case *protocol.Withdrawn:
 		if m.User != t.id {
 			t.withdrawLastPin(v, m.User)
 			outdated = true
 		}
-	case *actors.FriendsLoaded:
+	case *protocol.FriendsLoaded:
 		for _, id := range slices.Sorted(maps.Keys(v.last.byFriend)) {
 			if m.Err == nil && rowOf(m, id) == nil {
 				t.dropLastPin(id, model.Left)
@@ -202,9 +203,9 @@ func (t *turn) reviewLastPins(v *farView, m actors.Message) {
 		}
 	}
 	if l := &v.last; l.reading == nil && l.readAt != 0 && t.now >= l.readAt {
-		l.reading, l.readAt = &actors.ReadLastKnown{Viewer: t.id, Since: t.now - millis(t.cfg.LastKnown)}, 0
+		l.reading, l.readAt = &protocol.ReadLastKnown{Viewer: t.id, Since: t.now - millis(t.cfg.LastKnown)}, 0
 		if l.held != 0 && l.held >= l.late {
-			l.reading.Held = &actors.HeldPositions{Read: l.held, Friends: v.heldFriends()}
+			l.reading.Held = &protocol.HeldPositions{Read: l.held, Friends: v.heldFriends()}
 		}
 		t.out.Call(l.reading)
 	} else if l.reading == nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -41,8 +42,8 @@ func newHousehold(t *testing.T) *household {
 			h.stored = *v
 			h.saves++
 		}
-		if e.Kind == actors.Push && e.Change.Self != nil {
-			h.self = e.Change.Self
+		if e.Kind == protocol.PushEffect && protocol.ArgsOf(e).Change.Self != nil {
+			h.self = protocol.ArgsOf(e).Change.Self
 		}
 	}
 	h.connect("ann", "phone")
@@ -52,10 +53,10 @@ func newHousehold(t *testing.T) *household {
 }
 
 func (h *household) watchBob() {
-	h.world.Send(h.at("bob"), &actors.WatchSelf{Conn: h.connect("bob", "laptop")})
+	h.world.Send(h.at("bob"), &protocol.WatchSelf{Conn: h.connect("bob", "laptop")})
 }
 
-func (h *household) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
+func (h *household) LoadFriends(id presence.UserID) *protocol.FriendsLoaded {
 	m := h.town.LoadFriends(id)
 	if id != h.id("bob") {
 		return m
@@ -91,12 +92,12 @@ func (h *household) report(device model.DeviceID, north float64, change ...func(
 		c(&fix)
 	}
 	h.history[device] = append(h.history[device], fix)
-	h.world.Start(h.at("bob"), &actors.Report{Batch: &model.Batch{Device: device, Fixes: []model.Fix{fix}}})
+	h.world.Start(h.at("bob"), &protocol.Report{Batch: &model.Batch{Device: device, Fixes: []model.Fix{fix}}})
 	h.pass(15 * time.Second)
 }
 
 func (h *household) rest(device model.DeviceID) {
-	h.world.Send(h.at("bob"), &actors.Rest{Device: device})
+	h.world.Send(h.at("bob"), &protocol.Rest{Device: device})
 	h.pass(15 * time.Second)
 }
 
@@ -108,8 +109,8 @@ func (h *household) restart() {
 // handOver moves bob to a new home, as a draining node does.
 func (h *household) handOver() {
 	session := model.Session(h.world.Now.UnixMicro())
-	c := h.world.Ask(h.at("bob"), func(a actors.Ask) actors.Message { return &actors.HandOver{Ask: a, Session: session} })
-	h.world.Start(h.at("bob"), &actors.Claimed{User: "bob", Session: session, Resume: c.(*actors.Checkpoint)})
+	c := h.world.Ask(h.at("bob"), func(a actors.Ask) actors.Message { return &protocol.HandOver{Ask: a, Session: session} })
+	h.world.Start(h.at("bob"), &protocol.Claimed{User: "bob", Session: session, Resume: c.(*protocol.Checkpoint)})
 	h.watchBob()
 	h.pass(15 * time.Second)
 }
@@ -204,7 +205,7 @@ func TestU17_WhoTakesTheLead(t *testing.T) {
 			h.leads("phone", 33_000)
 		},
 		"a page that the user has chosen, until the phone moves": func(h *household) {
-			h.world.Send(h.at("bob"), &actors.TakeLead{Device: "laptop"})
+			h.world.Send(h.at("bob"), &protocol.TakeLead{Device: "laptop"})
 			h.report("laptop", 100)
 			h.report("phone", 33_010)
 			h.leads("laptop", 100)
@@ -252,7 +253,7 @@ func TestU17_TheLeadersFixIsNewerThanItsRecord(t *testing.T) {
 	now := presence.Millis(h.world.Now.UnixMilli())
 	for i, device := range []model.DeviceID{"tablet", "phone"} { // before the record has been read
 		fix := model.Fix{At: geo.Offset(h.home, []float64{300, 33_060}[i], 0), TS: now, Accuracy: 30}
-		h.world.Start(h.at("bob"), &actors.Report{Batch: &model.Batch{Device: device, Fixes: []model.Fix{fix}, Rests: now}})
+		h.world.Start(h.at("bob"), &protocol.Report{Batch: &model.Batch{Device: device, Fixes: []model.Fix{fix}, Rests: now}})
 	}
 	h.pass(15 * time.Second)
 	h.leads("phone", 33_060)
@@ -263,7 +264,7 @@ func TestU17_ChangeOfLeaderAtOnePlaceCausesNoEvent(t *testing.T) {
 	h.report("tablet", 300)
 	h.report("phone", 310)
 	h.leads("phone", 310)
-	h.world.Send(h.at("bob"), &actors.TakeLead{Device: "tablet"})
+	h.world.Send(h.at("bob"), &protocol.TakeLead{Device: "tablet"})
 	h.pass(15 * time.Second)
 	h.leads("phone", 310) // the tablet's fix is older
 	h.rest("tablet")
@@ -325,7 +326,7 @@ func TestU8_AJumpIsPublishedOnlyWhenConfirmed(t *testing.T) {
 		"silence":         {55_000, 300, func(h *household) { h.pass(15 * time.Minute) }, nil},
 		"hiding":          {300, 55_000, func(h *household) { h.share("bob", "", presence.None, 0) }, []bool{false}},
 		"a review": {55_000, 300, func(h *household) {
-			h.world.Ask(h.at("ann"), func(a actors.Ask) actors.Message { return &actors.Review{Ask: a} })
+			h.world.Ask(h.at("ann"), func(a actors.Ask) actors.Message { return &protocol.Review{Ask: a} })
 		}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -363,11 +364,11 @@ func TestU18_ARadiusEndsWithItsConnection(t *testing.T) {
 	h.disconnect("bob", h.conns)
 	attach := func(device model.DeviceID, radius float32) model.ConnID {
 		h.conns++
-		h.world.Send(h.at("bob"), &actors.Attach{Conn: h.conns, Device: device, Radius: radius})
+		h.world.Send(h.at("bob"), &protocol.Attach{Conn: h.conns, Device: device, Radius: radius})
 		return h.conns
 	}
 	tab, other := attach("tab", 500), attach("other", 0)
-	h.world.Send(h.at("bob"), &actors.SetRadius{Conn: other, Radius: 900})
+	h.world.Send(h.at("bob"), &protocol.SetRadius{Conn: other, Radius: 900})
 	h.report("phone", 2200)
 	h.hooks = nil
 	h.disconnect("bob", other)

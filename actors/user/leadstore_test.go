@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -38,7 +39,7 @@ func TestU17_TwoDevicesEndAtTheirLastFixAfterACrash(t *testing.T) {
 			return out
 		}
 		if r.IntN(4) > 0 {
-			step("resume", &actors.Claimed{User: "bob", Resume: &actors.Checkpoint{Heard: trip[2].TS, Fixes: trip[2:3]}})
+			step("resume", &protocol.Claimed{User: "bob", Resume: &protocol.Checkpoint{Heard: trip[2].TS, Fixes: trip[2:3]}})
 		}
 
 		record := &model.Lead{User: 1}
@@ -48,17 +49,17 @@ func TestU17_TwoDevicesEndAtTheirLastFixAfterACrash(t *testing.T) {
 			record.Devices = append(record.Devices, model.LeadDevice{
 				ID: device, AnchorTS: anchor.TS, Anchor: anchor, Moved: true, Carried: true, LastTS: anchor.TS, Heard: anchor.TS,
 			})
-			queues[i] = append(queues[i], func() { step(string(device), &actors.Attach{Conn: conn, Device: device}) })
+			queues[i] = append(queues[i], func() { step(string(device), &protocol.Attach{Conn: conn, Device: device}) })
 			for n := min(2+r.IntN(2), len(trip)-1); n < len(trip); n++ {
 				queues[i] = append(queues[i], func() {
-					step(fmt.Sprint(device, n), &actors.Report{Batch: &model.Batch{Conn: conn, Device: device, Fixes: trip[n : n+1]}})
+					step(fmt.Sprint(device, n), &protocol.Report{Batch: &model.Batch{Conn: conn, Device: device, Fixes: trip[n : n+1]}})
 				})
 			}
-			queues[i] = append(queues[i], func() { step(string(device)+" still", &actors.Rest{Conn: conn, Device: device}) })
+			queues[i] = append(queues[i], func() { step(string(device)+" still", &protocol.Rest{Conn: conn, Device: device}) })
 		}
 		last := 2 + r.IntN(len(trip)-2) // history may be ahead of the actor, or behind it
 		record.Devices[0].Last = &trip[last]
-		queues[2] = []func(){func() { step(fmt.Sprint("record", last), &actors.FriendsLoaded{Self: "bob", Lead: record}) }}
+		queues[2] = []func(){func() { step(fmt.Sprint("record", last), &protocol.FriendsLoaded{Self: "bob", Lead: record}) }}
 		for slices.ContainsFunc(queues[:], func(q []func()) bool { return len(q) > 0 }) {
 			if q := &queues[r.IntN(3)]; len(*q) > 0 && (q != &queues[2] || r.IntN(3) == 0) {
 				(*q)[0]()
@@ -69,8 +70,8 @@ func TestU17_TwoDevicesEndAtTheirLastFixAfterACrash(t *testing.T) {
 		now = now.Add(cfg.JumpHold) // a fix that history had before the actor can look like a jump
 		step("tick", &actors.Tick{})
 		var shown []model.Fix
-		for _, e := range step("end", &actors.HandOver{Ask: 1, Session: model.Session(now.UnixMicro())}).Effects {
-			if c, ok := e.Value.(*actors.Checkpoint); ok {
+		for _, e := range step("end", &protocol.HandOver{Ask: 1, Session: model.Session(now.UnixMicro())}).Effects {
+			if c, ok := e.Value.(*protocol.Checkpoint); ok {
 				shown = c.Fixes
 			}
 		}

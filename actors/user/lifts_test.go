@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,7 +15,7 @@ import (
 // After a silence, the area is that of the earlier fix until the next tick.
 func TestU26_ARoomKeepsNoAreaFromBeforeABlockWasLifted(t *testing.T) {
 	u := newFeedUser(t, 1)
-	u.step(&actors.Attach{Conn: 7, Device: "phone"})
+	u.step(&protocol.Attach{Conn: 7, Device: "phone"})
 	u.fix(0)
 	u.load(presence.Area, 1)
 	u.joinKeptRoom()
@@ -23,7 +23,7 @@ func TestU26_ARoomKeepsNoAreaFromBeforeABlockWasLifted(t *testing.T) {
 	require.NotNil(t, u.keptArea())
 
 	lifted := u.in(0)
-	u.step(&actors.Lifted{Lift: model.Lift{Viewer: 2, Mode: presence.None, At: lifted, Block: true, Passive: true}})
+	u.step(&protocol.Lifted{Lift: model.Lift{Viewer: 2, Mode: presence.None, At: lifted, Block: true, Passive: true}})
 	u.tick(u.cfg.StaleAfter)
 	u.fix(5000)
 	require.Nil(t, u.keptArea())
@@ -41,7 +41,7 @@ func TestU26_AnOldLiftDoesNotLetACoarseFixDecideWhoIsNear(t *testing.T) {
 	tw.wait(5 * time.Minute)
 	tw.fix("bob", home, accuracy(3000))
 	require.Empty(t, tw.inspect("bob").Near)
-	tw.world.Send(tw.at("bob"), &actors.Resync{})
+	tw.world.Send(tw.at("bob"), &protocol.Resync{})
 	tw.wait(time.Second)
 	require.Empty(t, tw.inspect("bob").Near)
 }

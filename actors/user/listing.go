@@ -3,8 +3,8 @@ package user
 import (
 	mathbits "math/bits"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -75,7 +75,7 @@ func (t *turn) appear() {
 			d.in = in
 		}
 		d.cell, d.said = at, t.now
-		t.out.Start(actors.Cell(d.in), actors.NewAppear(t.session, rules.Side(), actors.Attendee{
+		t.out.Start(protocol.Cell(d.in), protocol.NewAppear(t.session, rules.Side(), protocol.Attendee{
 			User: t.id, At: at, Name: d.Name, Card: d.Card, Pool: d.Pool, Seen: model.LatelyAt(rules.NextTick(t.now) - t.heard),
 		}))
 		t.storeListing(model.Listing{Cell: d.in, At: at, Heard: t.heard})
@@ -87,7 +87,7 @@ func (t *turn) appear() {
 
 func (t *turn) disappear() {
 	if d := t.meets(); d != nil && d.in != 0 {
-		t.out.Send(actors.Cell(d.in), &actors.Disappear{User: t.id, Session: t.session})
+		t.out.Send(protocol.Cell(d.in), &protocol.Disappear{User: t.id, Session: t.session})
 		d.in = 0
 	}
 }
@@ -126,7 +126,7 @@ func (t *turn) lastArea() geo.Point {
 	cell, changed := a.where.Next(t.now)
 	for changed |= a.unsaved; changed != 0; changed &= changed - 1 {
 		i := mathbits.TrailingZeros16(changed)
-		t.out.Remember(&actors.Remembering{Index: i, Place: a.where.Places[i]})
+		protocol.Remember(t.out, &protocol.Remembering{Index: i, Place: a.where.Places[i]})
 	}
 	return cell
 }

@@ -8,16 +8,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
+	"github.com/kith-nearby/kith/internal/testkit/worldtest"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // linkedPair is a town in which ann and bob see each other from two nodes. Each calls the other's node 1.
 type linkedPair struct {
 	*town
-	cache   *actorstest.Cache
+	cache   *worldtest.Cache
 	began   time.Time
 	stalled bool
 	queued  []func()
@@ -25,10 +26,10 @@ type linkedPair struct {
 }
 
 func newLinkedPair(t *testing.T, metres float64) *linkedPair {
-	a := &linkedPair{town: newTown(t, 1000, "ann", "bob"), cache: &actorstest.Cache{TTL: 10 * time.Minute}}
+	a := &linkedPair{town: newTown(t, 1000, "ann", "bob"), cache: &worldtest.Cache{TTL: 10 * time.Minute}}
 	a.cfg.Cached, a.cfg.Far = true, true
 	a.world.Cache, a.world.Post = a.cache, a.post
-	a.world.Found = func(_ actors.Address, l *actors.Located) {
+	a.world.Found = func(_ actors.Address, l *protocol.Located) {
 		for range l.Online {
 			l.Nodes = append(l.Nodes, 1)
 		}
@@ -37,7 +38,7 @@ func newLinkedPair(t *testing.T, metres float64) *linkedPair {
 	a.connect("bob", "phone")
 	a.fix("ann", geo.Offset(point(t, 37.5, 127), metres, 0))
 	a.fix("bob", point(t, 37.5, 127))
-	a.world.Send(a.at("bob"), &actors.WatchFar{Conn: a.phones["bob"], On: true})
+	a.world.Send(a.at("bob"), &protocol.WatchFar{Conn: a.phones["bob"], On: true})
 	a.wait(time.Second)
 	a.began, a.world.Watch = a.world.Now, a.record
 	return a
@@ -45,12 +46,12 @@ func newLinkedPair(t *testing.T, metres float64) *linkedPair {
 
 func (a *linkedPair) post(_, to actors.Address, m actors.Message) {
 	switch m := m.(type) {
-	case *actors.Told:
+	case *protocol.Told:
 		m.Node = 1
-	case *actors.Hello:
+	case *protocol.Hello:
 		m.Told.Node = 1
 	}
-	deliver := func() { a.world.Send(actors.User(presence.UserID(to.ID)), m) }
+	deliver := func() { a.world.Send(protocol.User(presence.UserID(to.ID)), m) }
 	if a.stalled {
 		a.queued = append(a.queued, deliver)
 	} else {
@@ -59,10 +60,10 @@ func (a *linkedPair) post(_, to actors.Address, m actors.Message) {
 }
 
 func (a *linkedPair) record(from actors.Address, e *actors.Effect) {
-	if from != a.at("bob") || e.Kind != actors.Push {
+	if from != a.at("bob") || e.Kind != protocol.PushEffect {
 		return
 	}
-	change := e.Change
+	change := protocol.ArgsOf(e).Change
 	if change.Far != nil {
 		change = change.Far
 	}
@@ -85,9 +86,9 @@ func (a *linkedPair) resume() {
 // reconnect ends a stall with the loss of all that waited. The two nodes tell their users a second apart.
 func (a *linkedPair) reconnect(first, second presence.PublicID) {
 	a.stalled, a.queued = false, nil
-	a.world.Send(a.at(first), &actors.LinksBroke{With: otherNode()})
+	a.world.Send(a.at(first), &protocol.LinksBroke{With: otherNode()})
 	a.wait(time.Second)
-	a.world.Send(a.at(second), &actors.LinksBroke{With: otherNode()})
+	a.world.Send(a.at(second), &protocol.LinksBroke{With: otherNode()})
 }
 
 func otherNode() (nodes mesh.Nodes) {
@@ -117,14 +118,14 @@ func TestU9_HidingLooksLikeClosingTheAppWhileALinkFails(t *testing.T) {
 		"late loss":              {stall(35*time.Second, bobFirst), "50s"},
 		"late loss, she is told": {stall(35*time.Second, annFirst), "51s"},
 		"cut": {stall(40*time.Second, func(a *linkedPair) {
-			a.world.Send(a.at("bob"), &actors.NodesUnreachable{Nodes: otherNode()})
+			a.world.Send(a.at("bob"), &protocol.NodesUnreachable{Nodes: otherNode()})
 		}), "40s"},
 		"her node dies in the grace": {func(a *linkedPair, leave func()) {
 			leave()
 			a.wait(10*time.Second - a.world.Now.Sub(a.began))
 			a.world.Crash(a.at("ann"))
 			a.wait(37 * time.Second)
-			a.world.Send(a.at("bob"), &actors.NodesDied{Nodes: otherNode()})
+			a.world.Send(a.at("bob"), &protocol.NodesDied{Nodes: otherNode()})
 		}, "47s"},
 	}
 	ways := map[string]func(*linkedPair){
@@ -173,7 +174,7 @@ func TestU30_AFriendAtRestSurvivesALossWithoutTheCache(t *testing.T) {
 		a := newLinkedPair(t, metres)
 		a.cache.Away = true
 		a.reconnect("bob", "ann")
-		a.world.Send(a.at("bob"), &actors.Resync{})
+		a.world.Send(a.at("bob"), &protocol.Resync{})
 		a.wait(5 * time.Minute)
 		require.Empty(t, a.frames)
 	}
@@ -183,7 +184,7 @@ func TestU30_AFriendAtRestReturnsWithTheLink(t *testing.T) {
 	for _, metres := range []float64{500, 50_000} {
 		a := newLinkedPair(t, metres)
 		a.cache.Away, a.stalled = true, true
-		a.world.Send(a.at("bob"), &actors.NodesUnreachable{Nodes: otherNode()})
+		a.world.Send(a.at("bob"), &protocol.NodesUnreachable{Nodes: otherNode()})
 		a.wait(2 * time.Minute)
 		a.reconnect("bob", "ann")
 		a.wait(5 * time.Minute)
@@ -195,16 +196,16 @@ func TestU30_AFriendAtRestReturnsWithTheLink(t *testing.T) {
 func TestU30_AFriendWhoAnswersNoGreetingLeavesTheView(t *testing.T) {
 	a := newLinkedPair(t, 500)
 	a.stalled = true
-	a.world.Send(a.at("bob"), &actors.Resync{})
+	a.world.Send(a.at("bob"), &protocol.Resync{})
 	a.wait(5 * time.Minute)
 	require.Equal(t, []string{"45s gone ann offline"}, a.frames)
 }
 
 // The store can answer long after the loss of what followed the position.
 func TestU30_APositionThatWaitedForTheStoreIsConfirmed(t *testing.T) {
-	for _, m := range []actors.Message{&actors.LinksBroke{With: otherNode()}, &actors.NodesUnreachable{Nodes: otherNode()}} {
+	for _, m := range []actors.Message{&protocol.LinksBroke{With: otherNode()}, &protocol.NodesUnreachable{Nodes: otherNode()}} {
 		a := newLinkedPair(t, 500)
-		a.world.Send(a.at("bob"), &actors.NodesDied{Nodes: otherNode()})
+		a.world.Send(a.at("bob"), &protocol.NodesDied{Nodes: otherNode()})
 		a.stalled = true
 		a.fix("ann", geo.Offset(point(t, 37.5, 127), 510, 0))
 		a.queued[0]()

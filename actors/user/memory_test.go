@@ -13,6 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -29,15 +30,15 @@ func TestU13_ExtraIsGivenBack(t *testing.T) {
 		s.Step(now, m, &out)
 		out.Reset()
 	}
-	step(0, &actors.Attach{Conn: 1, Device: "phone"})
+	step(0, &protocol.Attach{Conn: 1, Device: "phone"})
 	step(time.Second, &actors.Tick{})
-	step(0, &actors.FriendsLoaded{Self: "ann"})
+	step(0, &protocol.FriendsLoaded{Self: "ann"})
 	require.Equal(t, presence.PublicID("ann"), s.public())
 	fix := model.Fix{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}
-	step(0, &actors.Report{Batch: &model.Batch{User: 1, Device: "phone", Conn: 1, Fixes: []model.Fix{fix}}})
+	step(0, &protocol.Report{Batch: &model.Batch{User: 1, Device: "phone", Conn: 1, Fixes: []model.Fix{fix}}})
 	require.Equal(t, presence.PublicID("ann"), s.public())
-	step(0, &actors.FriendsLoaded{Self: "ann"})
-	step(0, &actors.Located{})
+	step(0, &protocol.FriendsLoaded{Self: "ann"})
+	step(0, &protocol.Located{})
 	step(time.Second, &actors.Tick{})
 	require.Nil(t, s.extra)
 }
@@ -86,7 +87,7 @@ func TestActivePlaceEqualsBinarySearch(t *testing.T) {
 			require.Equal(t, want, got)
 			require.Equal(t, found, ok)
 			for stage := range 4 {
-				s.Warm(stage, &actors.Told{From: id})
+				s.Warm(stage, &protocol.Told{From: id})
 			}
 		}
 		s.active = append(s.active, newFriend(2*n+1))
@@ -98,26 +99,26 @@ func TestU10_DormantFriendsKeepTheOrderOfChanges(t *testing.T) {
 	cfg, now := Default(), time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	s := New(&cfg, 1, 7)
 	step := func(m actors.Message) { s.Step(now, m, new(actors.Outbox)) }
-	far := func(from presence.UserID) *actors.Told {
+	far := func(from presence.UserID) *protocol.Told {
 		at := geo.Point{Lat: 5 * geo.Units}
-		return &actors.Told{From: from, Version: 1, At: at, Position: &presence.Position{At: at}, Radius: model.ExitRadius(cfg.Radius)}
+		return &protocol.Told{From: from, Version: 1, At: at, Position: &presence.Position{At: at}, Radius: model.ExitRadius(cfg.Radius)}
 	}
 	fix := model.Fix{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}
-	step(&actors.Report{Batch: &model.Batch{User: 1, Fixes: []model.Fix{fix}}})
-	step(&actors.FriendsLoaded{Self: "ann", AsOf: 10, Friends: []model.Friendship{{Friend: 2, Rev: 4}}})
-	step(&actors.Located{Online: []presence.UserID{2}})
+	step(&protocol.Report{Batch: &model.Batch{User: 1, Fixes: []model.Fix{fix}}})
+	step(&protocol.FriendsLoaded{Self: "ann", AsOf: 10, Friends: []model.Friendship{{Friend: 2, Rev: 4}}})
+	step(&protocol.Located{Online: []presence.UserID{2}})
 	step(far(2))
-	step(&actors.Hello{Told: far(3), Rev: 6, AsOf: 11})
-	step(&actors.Hello{Told: far(4), Rev: 11, AsOf: 11})
+	step(&protocol.Hello{Told: far(3), Rev: 6, AsOf: 11})
+	step(&protocol.Hello{Told: far(4), Rev: 11, AsOf: 11})
 	require.Len(t, s.dormant.all(), 2, "friendship 4 has changed since the read")
 	for _, c := range []struct {
 		friend    presence.UserID
 		old, next uint64
 	}{{2, 3, 12}, {3, 5, 13}, {4, 10, 14}} {
 		find := func() *friend { return (&turn{State: s}).find(c.friend) }
-		step(&actors.ShareChanged{Friend: c.friend, Rev: c.old, Share: model.Share{Mode: presence.None}})
+		step(&protocol.ShareChanged{Friend: c.friend, Rev: c.old, Share: model.Share{Mode: presence.None}})
 		require.Equal(t, presence.Exact, find().mode())
-		step(&actors.ShareChanged{Friend: c.friend, Rev: c.next, Share: model.Share{Mode: presence.None}})
+		step(&protocol.ShareChanged{Friend: c.friend, Rev: c.next, Share: model.Share{Mode: presence.None}})
 		require.Equal(t, presence.None, find().mode())
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -14,7 +14,7 @@ import (
 // below it 8 bits of node.
 type homes []uint64
 
-func homesOf(m *actors.Located) homes {
+func homesOf(m *protocol.Located) homes {
 	all := make(homes, len(m.Online))
 	for i, id := range m.Online {
 		all[i] = uint64(id) << 8
@@ -39,7 +39,7 @@ func (h homes) of(id presence.UserID) (mesh.Node, bool) {
 
 // onNodesDied drops the friends who were at these nodes. Those who came back elsewhere
 // have told us so, and those whose hello is under way are added by it.
-func (t *turn) onNodesDied(m *actors.NodesDied) {
+func (t *turn) onNodesDied(m *protocol.NodesDied) {
 	gone := func(id presence.UserID, node mesh.Node) bool {
 		return m.Nodes.Has(node) || m.Also != nil && m.Also.Has(id, node)
 	}

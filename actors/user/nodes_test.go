@@ -9,6 +9,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/courier"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/clustertest"
@@ -59,8 +61,8 @@ type regions struct {
 	dying  map[mesh.Node]time.Time       // when nobody may return from there any more
 	buried mesh.Nodes
 
-	waiting map[clustertest.Way][]actors.Delivery  // for others to go along
-	broke   map[presence.UserID]*actors.LinksBroke // on its way
+	waiting map[clustertest.Way][]transit.Delivery   // for others to go along
+	broke   map[presence.UserID]*protocol.LinksBroke // on its way
 
 	moving presence.UserID // who is being handed over
 
@@ -71,7 +73,7 @@ type regions struct {
 func (s *scene) useNodes() {
 	s.regions = &regions{
 		net: clustertest.New(), links: map[mesh.Node]clustertest.Link{},
-		waiting: map[clustertest.Way][]actors.Delivery{}, broke: map[presence.UserID]*actors.LinksBroke{},
+		waiting: map[clustertest.Way][]transit.Delivery{}, broke: map[presence.UserID]*protocol.LinksBroke{},
 		dying: map[mesh.Node]time.Time{},
 		homes: map[presence.UserID]mesh.Node{}, listed: map[presence.UserID]mesh.Node{},
 	}
@@ -84,10 +86,10 @@ func (s *scene) useNodes() {
 		return start(to, now)
 	}
 	s.world.Watch = func(from actors.Address, e *actors.Effect) {
-		if id := presence.UserID(from.ID); e.Kind == actors.Cache && !s.cache.Away {
+		if id := presence.UserID(from.ID); e.Kind == protocol.CacheEffect && !s.cache.Away {
 			s.listed[id] = s.homes[id]
 		}
-		if presence.UserID(from.ID) != s.moving || e.Kind != actors.Stop && e.Kind != actors.Close {
+		if presence.UserID(from.ID) != s.moving || e.Kind != actors.Stop && e.Kind != protocol.CloseEffect {
 			watch(from, e)
 		}
 	}
@@ -98,7 +100,7 @@ func (s *scene) openNode() {
 	s.last++
 	s.living = append(s.living, s.last)
 	e := &end{s: s, node: s.last}
-	e.Courier = s.openCourier(func(d actors.Delivery) { s.arrive(e.node, presence.UserID(d.To.ID), d.Message) })
+	e.Courier = s.openCourier(func(d transit.Delivery) { s.arrive(e.node, presence.UserID(d.To.ID), d.Message) })
 	s.links[s.last] = s.net.Open(s.last, e)
 }
 
@@ -113,12 +115,12 @@ func (s *scene) post(from, to actors.Address, m actors.Message) {
 	if s.waiting[way] == nil {
 		s.world.After(s.someTime(min(50*time.Millisecond, s.world.Faults.Delay)), func() { s.carry(way) })
 	}
-	s.waiting[way] = append(s.waiting[way], actors.Delivery{To: to, Message: m})
+	s.waiting[way] = append(s.waiting[way], transit.Delivery{To: to, Message: m})
 }
 
 func (s *scene) arrive(at mesh.Node, id presence.UserID, m actors.Message) {
 	if s.homes[id] == at {
-		s.world.Send(actors.User(id), m)
+		s.world.Send(protocol.User(id), m)
 	}
 }
 
@@ -126,7 +128,7 @@ func (s *scene) someTime(most time.Duration) time.Duration {
 	return time.Duration(s.rng.Int64N(int64(most) + 1))
 }
 
-func (s *scene) openCourier(deliver func(actors.Delivery)) *courier.Courier {
+func (s *scene) openCourier(deliver func(transit.Delivery)) *courier.Courier {
 	cfg := courier.Default()
 	cfg.Now = func() time.Time { return s.world.Now }
 	c, err := courier.Open(cfg, deliver, nil)
@@ -161,12 +163,12 @@ func (s *scene) carry(way clustertest.Way) {
 }
 
 // found says where those are who are in the cache, as the asker's node sees it.
-func (s *scene) found(by actors.Address, l *actors.Located) {
+func (s *scene) found(by actors.Address, l *protocol.Located) {
 	here, online := s.homes[presence.UserID(by.ID)], l.Online
 	l.Online = nil
 	for _, id := range online {
 		switch node := s.listed[id]; {
-		case node == here && (s.homes[id] != here || !s.world.Running(actors.User(id))):
+		case node == here && (s.homes[id] != here || !s.world.Running(protocol.User(id))):
 		case node == here:
 			l.Online, l.Nodes = append(l.Online, id), append(l.Nodes, 0)
 		case !s.buried.Has(node):
@@ -192,11 +194,11 @@ func (e *end) Resync(with mesh.Node) {
 		}
 		broke := e.s.broke[p.id]
 		if broke == nil {
-			broke = &actors.LinksBroke{}
+			broke = &protocol.LinksBroke{}
 			e.s.broke[p.id] = broke
 			e.s.world.After(e.s.world.Faults.Delay+e.s.someTime(2*time.Second), func() {
 				delete(e.s.broke, p.id)
-				e.s.world.Send(actors.User(p.id), broke)
+				e.s.world.Send(protocol.User(p.id), broke)
 			})
 		}
 		broke.With.Add(with)
@@ -222,10 +224,10 @@ func (s *scene) move(p *person) {
 	if _, listed := s.cache.Get(s.world.Now, p.public); !listed || !p.running || !p.located || len(p.conns) == 0 || s.disturbed || s.cfg.MaxSpeed != 0 {
 		return
 	}
-	to, from := actors.User(p.id), s.homes[p.id]
+	to, from := protocol.User(p.id), s.homes[p.id]
 	s.latest = max(s.latest+1_000_000, model.Session(s.world.Now.UnixMicro()))
 	s.moving = p.id
-	c := s.world.Ask(to, func(a actors.Ask) actors.Message { return &actors.HandOver{Ask: a, Session: s.latest} }).(*actors.Checkpoint)
+	c := s.world.Ask(to, func(a actors.Ask) actors.Message { return &protocol.HandOver{Ask: a, Session: s.latest} }).(*protocol.Checkpoint)
 	s.moving = 0
 	s.world.Start(to, &actors.Begin{}) // chooses the node
 	s.listed[p.id] = s.homes[p.id]
@@ -238,13 +240,13 @@ func (s *scene) move(p *person) {
 			}
 		}
 	}
-	s.world.Send(to, &actors.Claimed{User: p.public, Session: s.sessions[p.id], Resume: c})
+	s.world.Send(to, &protocol.Claimed{User: p.public, Session: s.sessions[p.id], Resume: c})
 	for _, device := range devices {
 		if p.conns[device] != nil {
 			s.conns++
 			fresh := &client{conn: s.conns, owner: p, radius: p.radius, view: map[presence.PublicID]model.Near{}}
 			s.clients[fresh.conn], p.conns[device] = fresh, fresh
-			s.world.Send(to, &actors.Attach{Conn: fresh.conn, Device: device, Radius: p.radius})
+			s.world.Send(to, &protocol.Attach{Conn: fresh.conn, Device: device, Radius: p.radius})
 		}
 	}
 }
@@ -278,7 +280,7 @@ func (s *scene) killNode(i int) {
 		if s.homes[p.id] != node || !p.running {
 			continue
 		}
-		s.world.Crash(actors.User(p.id))
+		s.world.Crash(protocol.User(p.id))
 		before := p.ghost
 		s.vanish(p)
 		shown := s.now() + grace + 5000 // and the time that the news of it take
@@ -303,6 +305,6 @@ func (s *scene) buryNodes() {
 		return
 	}
 	for _, p := range s.people {
-		s.world.Later(actors.User(p.id), &actors.NodesDied{Nodes: s.buried})
+		s.world.Later(protocol.User(p.id), &protocol.NodesDied{Nodes: s.buried})
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -48,7 +49,7 @@ func (t *turn) owe(f *friend, why why) bool {
 		if why&asked == 0 {
 			return false
 		}
-		t.send(f, &actors.Told{Kind: actors.NoPosition}, why)
+		t.send(f, &protocol.Told{Kind: protocol.NoPosition}, why)
 		return true
 	}
 	at := t.seenAt(mode)
@@ -109,7 +110,7 @@ func (t *turn) oweNoPosition(f *friend, why why) bool {
 	f.put(hasTold|toldFollows|toldHidden|follows, false)
 	f.tidySlot()
 	if why&asked != 0 {
-		t.send(f, &actors.Told{Kind: actors.NoPosition}, why)
+		t.send(f, &protocol.Told{Kind: protocol.NoPosition}, why)
 	}
 	return why&asked != 0
 }
@@ -207,7 +208,7 @@ func (t *turn) sendPosition(f *friend, mode presence.Mode, follow bool, why why)
 		form |= 4
 	}
 	if t.made[form] == nil {
-		told := &actors.Told{Kind: actors.AtPosition, Follows: follow, At: t.seenAt(mode), Position: t.positionFor(mode)}
+		told := &protocol.Told{Kind: protocol.AtPosition, Follows: follow, At: t.seenAt(mode), Position: t.positionFor(mode)}
 		told.Unconfirmed, told.Resumed = t.unconfirmed(), mode == presence.Exact && t.marked(restored)
 		t.address(told, why)
 		if mode == presence.Area {
@@ -222,22 +223,22 @@ func (t *turn) sendPosition(f *friend, mode presence.Mode, follow bool, why why)
 }
 
 // send tells f something that is for it alone.
-func (t *turn) send(f *friend, told *actors.Told, why why) {
+func (t *turn) send(f *friend, told *protocol.Told, why why) {
 	t.address(told, why)
 	t.post(f, told)
 }
 
 // post sends told to f, as a Hello if the friendships have just been read.
-func (t *turn) post(f *friend, told *actors.Told) {
+func (t *turn) post(f *friend, told *protocol.Told) {
 	var m actors.Message = told
 	if row := rowOf(t.rows, f.id()); row != nil {
-		m = &actors.Hello{Told: told, Share: row.Theirs, Rev: row.Rev, AsOf: t.rows.AsOf}
+		m = &protocol.Hello{Told: told, Share: row.Theirs, Rev: row.Rev, AsOf: t.rows.AsOf}
 	}
 	t.out.Send(f.address(), m)
 }
 
 // address fills in what every Told says.
-func (t *turn) address(told *actors.Told, why why) {
+func (t *turn) address(told *protocol.Told, why why) {
 	t.said++
 	told.From = t.id
 	told.Version = model.Version(t.session) + model.Version(t.said)
@@ -282,8 +283,8 @@ func (t *turn) oweReport(moved bool) {
 			}
 		}
 	}
-	t.out.Count(actors.Owed, sent)
-	t.out.Count(actors.Avoided, t.online()-sent)
+	protocol.Count(t.out, protocol.Owed, sent)
+	protocol.Count(t.out, protocol.Avoided, t.online()-sent)
 }
 
 // farMatter reports whether a friend out of range may have to be told: not

@@ -8,7 +8,7 @@ import (
 	"encoding/hex"
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -19,12 +19,12 @@ type outlook struct {
 	rules  *model.Strangers
 	viewer presence.UserID
 	apart  []presence.UserID
-	around *actors.Surroundings
+	around *protocol.Surroundings
 }
 
 // picked is a person of an outlook.
 type picked struct {
-	*actors.Passer
+	*protocol.Passer
 	bucket model.Bucket
 }
 
@@ -88,16 +88,16 @@ func (o *outlook) first(n int) (all []picked) {
 // choose appends the first people of c that the viewer may see, or none if there are too few.
 // In the viewer's own cell it takes them from both sides of the viewer's place in turn, which
 // makes the lists mutual.
-func (o *outlook) choose(some []picked, c actors.Surrounding, most int) []picked {
+func (o *outlook) choose(some []picked, c protocol.Surrounding, most int) []picked {
 	few := o.rules.MinPeople
 	within := c.At == o.around.From
 	if within {
 		few-- // the viewer is there too
 	}
 	own, size, began := o.rules.PoolPlace(o.viewer, o.around.Pool, o.around.Tick), len(c.People), len(some)
-	up, _ := slices.BinarySearchFunc(c.People, own, func(p actors.Passer, own uint64) int { return cmp.Compare(p.Place, own) })
+	up, _ := slices.BinarySearchFunc(c.People, own, func(p protocol.Passer, own uint64) int { return cmp.Compare(p.Place, own) })
 	for down := up + size - 1; up <= down && len(some)-began < max(most, few); {
-		var p *actors.Passer
+		var p *protocol.Passer
 		if within && (len(some)-began)%2 == 1 {
 			p, down = &c.People[down%size], down-1
 		} else {

@@ -12,10 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/testkit/worldtest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -25,7 +26,7 @@ var placeCentre = geo.Point{Lat: 10e7, Lng: 10e7}
 
 // placeWorld has one user, whose phone reports over HTTP, and a place of 150 m.
 type placeWorld struct {
-	*actorstest.World
+	*worldtest.World
 	cfg      user.Config
 	list     model.Watchlist
 	crossed  []*model.Observation
@@ -34,7 +35,7 @@ type placeWorld struct {
 }
 
 func newPlaceWorld() *placeWorld {
-	w := &placeWorld{World: actorstest.NewWorld(1, time.UnixMilli(int64(placesStart))), cfg: user.Default()}
+	w := &placeWorld{World: worldtest.NewWorld(1, time.UnixMilli(int64(placesStart))), cfg: user.Default()}
 	w.addPlace()
 	w.Loader = w
 	w.Factory = func(actors.Address, time.Time) actors.Core { w.sessions++; return user.New(&w.cfg, 1, w.sessions) }
@@ -55,12 +56,12 @@ func (w *placeWorld) addPlace() {
 	w.list = model.Watchlist{Rev: 2, Fences: []model.Fence{{ID: "home", At: placeCentre, Radius: 150, Rev: 2}}}
 }
 
-func (w *placeWorld) LoadFriend(_, _ presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{}
+func (w *placeWorld) LoadFriend(_, _ presence.UserID) *protocol.FriendLoaded {
+	return &protocol.FriendLoaded{}
 }
 
-func (w *placeWorld) LoadFriends(presence.UserID) *actors.FriendsLoaded {
-	return &actors.FriendsLoaded{Self: "ann", AsOf: 1, Lead: &model.Lead{}, Watchlist: w.list.Clone()}
+func (w *placeWorld) LoadFriends(presence.UserID) *protocol.FriendsLoaded {
+	return &protocol.FriendsLoaded{Self: "ann", AsOf: 1, Lead: &model.Lead{}, Watchlist: w.list.Clone()}
 }
 
 func (w *placeWorld) second() int64 { return (w.Now.UnixMilli() - int64(placesStart)) / 1000 }
@@ -80,9 +81,9 @@ func (w *placeWorld) play(input string) *placeWorld {
 		fix.At, fix.Seq, fix.Sent, fix.Mock = geo.Offset(placeCentre, north, 0), uint64(fix.TS), fix.TS, n == 2
 		w.RunFor(max(0, time.UnixMilli(int64(fix.TS)).Sub(w.Now)))
 		if n == 1 {
-			w.Send(actors.User(1), &actors.Rest{Device: "phone"})
+			w.Send(protocol.User(1), &protocol.Rest{Device: "phone"})
 		} else {
-			w.Start(actors.User(1), user.NewReport(&model.Batch{Device: "phone", Fixes: []model.Fix{fix}, Region: region, Received: presence.Micros(w.Now.UnixMicro())}))
+			w.Start(protocol.User(1), user.NewReport(&model.Batch{Device: "phone", Fixes: []model.Fix{fix}, Region: region, Received: presence.Micros(w.Now.UnixMicro())}))
 		}
 		w.RunFor(0)
 	}
@@ -132,7 +133,7 @@ func TestPlaces_APlaceThatIsAddedWhileThePhoneIsStale(t *testing.T) {
 		w.list = model.Watchlist{Rev: 1}
 		w.play(before).RunFor(20 * time.Minute)
 		w.addPlace()
-		w.Send(actors.User(1), &actors.Result{Request: actors.ReadWatchlist{User: 1}, Value: w.list.Clone()})
+		w.Send(protocol.User(1), &actors.Result{Request: protocol.ReadWatchlist{User: 1}, Value: w.list.Clone()})
 		assert.Equal(t, want, w.play("1800:0:20").told(), before)
 	}
 }
@@ -171,7 +172,7 @@ func TestPlaces_AFixThatIsSentAgainIsNoBacklog(t *testing.T) {
 func TestPlaces_AnOvertakenBacklogKeepsTheSharesOfItsTime(t *testing.T) {
 	w := newPlaceWorld().play("0:900:10")
 	w.RunFor(2000 * time.Second)
-	w.Send(actors.User(1), &actors.ShareChanged{Share: model.Share{Mode: presence.Exact}, Rev: 5})
+	w.Send(protocol.User(1), &protocol.ShareChanged{Share: model.Share{Mode: presence.Exact}, Rev: 5})
 	w.play("2400:900:10 1200:300:10 900:0:10").RunFor(time.Minute)
 	w.play("2500:0:10").told()
 	var shares []model.ShareRev
@@ -184,7 +185,7 @@ func TestPlaces_AnOvertakenBacklogKeepsTheSharesOfItsTime(t *testing.T) {
 func TestU8_ARoughFixDoesNotConfirmItself(t *testing.T) {
 	w := newPlaceWorld()
 	jumped := func() bool {
-		return !w.Ask(actors.User(1), func(ask actors.Ask) actors.Message { return &actors.AskPosition{Ask: ask} }).(actors.OwnPosition).Trusted
+		return !w.Ask(protocol.User(1), func(ask actors.Ask) actors.Message { return &protocol.AskPosition{Ask: ask} }).(protocol.OwnPosition).Trusted
 	}
 	w.play("0:0:20 30:5:20 60:250000:1000 90:250000:1000")
 	require.True(t, jumped())

@@ -3,7 +3,7 @@ package user
 import (
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -26,7 +26,7 @@ func (t *turn) publish(f *friend, reason model.Reason) {
 	if change.Near {
 		change.Distance = t.item(f).Distance
 	}
-	t.out.Publish(change)
+	protocol.Publish(t.out, change)
 }
 
 func (s *State) withholds(f *friend) bool { return f.has(jumped) || s.unconfirmed() }
@@ -39,7 +39,7 @@ func (t *turn) publishEnd() {
 	}
 	for i := range t.active {
 		if f := &t.active[i]; f.has(published) {
-			t.out.Publish(&model.Transition{User: t.id, Friend: f.id(), At: t.now, Session: t.session})
+			protocol.Publish(t.out, &model.Transition{User: t.id, Friend: f.id(), At: t.now, Session: t.session})
 		}
 	}
 	if t.extra == nil {
@@ -47,14 +47,14 @@ func (t *turn) publishEnd() {
 	}
 	for _, id := range t.extra.stale {
 		if f := t.find(id); f == nil || !f.has(published) {
-			t.out.Publish(&model.Transition{User: t.id, Friend: id, At: t.now, Session: t.session})
+			protocol.Publish(t.out, &model.Transition{User: t.id, Friend: id, At: t.now, Session: t.session})
 		}
 	}
 }
 
 // onReview publishes how the view differs from what other services were told. While
 // friends have yet to say where they are, it publishes nothing.
-func (t *turn) onReview(m *actors.Review) {
+func (t *turn) onReview(m *protocol.Review) {
 	if t.located && (!t.ready || t.settling()) {
 		t.answerReview(m, m.Near)
 		return
@@ -67,7 +67,7 @@ func (t *turn) onReview(m *actors.Review) {
 		}
 		missing = append(missing, id)
 		if !contains(m.Spare, id) {
-			t.out.Publish(&model.Transition{User: t.id, Friend: id, At: t.now, Session: max(t.session, m.Session)})
+			protocol.Publish(t.out, &model.Transition{User: t.id, Friend: id, At: t.now, Session: max(t.session, m.Session)})
 		}
 	}
 	t.answerReview(m, missing)
@@ -80,7 +80,7 @@ func (t *turn) onReview(m *actors.Review) {
 	}
 }
 
-func (t *turn) answerReview(m *actors.Review, missing []presence.UserID) {
+func (t *turn) answerReview(m *protocol.Review, missing []presence.UserID) {
 	if m.ListMissing {
 		if len(missing) > 0 || t.extra != nil {
 			t.more().stale = slices.Clone(missing)

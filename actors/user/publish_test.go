@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -32,7 +33,7 @@ func (p *published) begins(id presence.UserID) {
 func (s *scene) watchPublished(id presence.UserID, e *actors.Effect) {
 	p := &s.published
 	switch e.Kind {
-	case actors.Publish:
+	case protocol.PublishEffect:
 		t := e.Value.(*model.Transition)
 		if t.User != id || !t.Near && t.Distance != 0 {
 			s.fail("%d publishes %+v", id, t)
@@ -61,7 +62,7 @@ func (s *scene) comparePublished(viewer *person, view map[presence.PublicID]bool
 			told = append(told, id)
 		}
 		slices.Sort(told)
-		answer := s.world.Ask(actors.User(viewer.id), func(a actors.Ask) actors.Message { return &actors.Review{Ask: a, Near: told} })
+		answer := s.world.Ask(protocol.User(viewer.id), func(a actors.Ask) actors.Message { return &protocol.Review{Ask: a, Near: told} })
 		if answer != nil && answer != true {
 			s.fail("Review without ListMissing is answered by %v", answer)
 		}

@@ -1,7 +1,7 @@
 package user
 
 import (
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,7 +17,7 @@ func (r *radiusState) empty() bool { return r.radiusUntil == 0 }
 
 // onSetRadius changes how far the user sees. Friends must know, since it changes
 // what they owe.
-func (t *turn) onSetRadius(m *actors.SetRadius) {
+func (t *turn) onSetRadius(m *protocol.SetRadius) {
 	t.setRadius(m.Radius)
 	for i := range t.devices() {
 		if d := &t.devices()[i]; d.Conn != 0 && (m.Conn == 0 || m.Conn == d.Conn) {
@@ -35,7 +35,7 @@ func (t *turn) setRadius(metres float32) {
 		return
 	}
 	t.everyone() // dormant friends have the previous radius
-	t.radius, t.made = metres, [8]*actors.Told{}
+	t.radius, t.made = metres, [8]*protocol.Told{}
 	t.muted = true
 	t.lookAgain(false)
 	t.muted = false

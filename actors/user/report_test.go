@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -54,18 +55,18 @@ func TestU6_OfABacklogTheFewFixesDo(t *testing.T) {
 				}
 				batch.Fixes = append(batch.Fixes, fix)
 			}
-			tell(&actors.Report{Batch: batch}, user.NewReport(batch))
+			tell(&protocol.Report{Batch: batch}, user.NewReport(batch))
 			if seq < 20 {
-				tell(&actors.FriendsLoaded{Self: "ann"}, &actors.FriendsLoaded{Self: "ann"})
+				tell(&protocol.FriendsLoaded{Self: "ann"}, &protocol.FriendsLoaded{Self: "ann"})
 			}
 			if rng.IntN(3) != 0 {
 				kept, set = nil, false
 			}
 		}
-		for _, c := range []actors.Counter{actors.FixLive, actors.FixHeld} {
+		for _, c := range []protocol.Counter{protocol.FixLive, protocol.FixHeld} {
 			require.Equal(t, a.Counts[c], b.Counts[c])
 		}
-		require.Equal(t, a.Counts[actors.FixLate]+a.Counts[actors.FixDuplicate], b.Counts[actors.FixLate]+b.Counts[actors.FixDuplicate])
+		require.Equal(t, a.Counts[protocol.FixLate]+a.Counts[protocol.FixDuplicate], b.Counts[protocol.FixLate]+b.Counts[protocol.FixDuplicate])
 	}
 }
 

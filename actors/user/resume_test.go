@@ -13,6 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -35,19 +36,19 @@ func (r *recovery) step(id presence.UserID, m actors.Message) (reply any) {
 		switch other := 3 - id; e.Kind {
 		case actors.Send:
 			r.inboxes[other] = append(r.inboxes[other], e.Message)
-		case actors.LoadFriends:
-			loaded := &actors.FriendsLoaded{Self: presence.PublicID(fmt.Sprint("u", id)), AsOf: 1, Friends: []model.Friendship{{Friend: other, Public: "other", Rev: 1}}}
+		case protocol.LoadFriendsEffect:
+			loaded := &protocol.FriendsLoaded{Self: presence.PublicID(fmt.Sprint("u", id)), AsOf: 1, Friends: []model.Friendship{{Friend: other, Public: "other", Rev: 1}}}
 			if id == 1 {
 				loaded.Lead = r.lead
 			}
 			r.inboxes[id] = append(r.inboxes[id], loaded)
-		case actors.LoadFriend:
-			r.inboxes[id] = append(r.inboxes[id], &actors.FriendLoaded{Friends: true, Friendship: model.Friendship{Friend: other, Rev: 1}})
-		case actors.Locate:
-			r.inboxes[id] = append(r.inboxes[id], &actors.Located{Online: []presence.UserID{other}})
-		case actors.Push:
-			if id == 1 && e.Change.Full {
-				r.views = append(r.views, len(e.Change.Near))
+		case protocol.LoadFriendEffect:
+			r.inboxes[id] = append(r.inboxes[id], &protocol.FriendLoaded{Friends: true, Friendship: model.Friendship{Friend: other, Rev: 1}})
+		case protocol.LocateEffect:
+			r.inboxes[id] = append(r.inboxes[id], &protocol.Located{Online: []presence.UserID{other}})
+		case protocol.PushEffect:
+			if id == 1 && protocol.ArgsOf(&e).Change.Full {
+				r.views = append(r.views, len(protocol.ArgsOf(&e).Change.Near))
 			}
 		case actors.Reply:
 			reply = e.Value
@@ -90,8 +91,8 @@ func TestResume_NoOrderOfEventsGivesAnIncompleteView(t *testing.T) {
 		}
 		report := func(id presence.UserID, d int) {
 			conn := model.ConnID(d + 1)
-			r.step(id, &actors.Attach{Conn: conn, Device: devices[d]})
-			r.step(id, &actors.Report{Batch: &model.Batch{User: id, Conn: conn, Device: devices[d], Fixes: []model.Fix{fix}}})
+			r.step(id, &protocol.Attach{Conn: conn, Device: devices[d]})
+			r.step(id, &protocol.Report{Batch: &model.Batch{User: id, Conn: conn, Device: devices[d], Fixes: []model.Fix{fix}}})
 		}
 		var cached, stored model.Fix // either may lack the last fix
 		for i := range 3 {
@@ -114,17 +115,17 @@ func TestResume_NoOrderOfEventsGivesAnIncompleteView(t *testing.T) {
 		if r.lead.Devices = record; random.IntN(4) > 0 {
 			record[0].Last = &stored
 		}
-		resume := func(c *actors.Checkpoint) {
+		resume := func(c *protocol.Checkpoint) {
 			session := r.cores[1].session + 1e6
 			r.cores[1] = New(&cfg, 1, 1)
 			r.inboxes[1] = slices.DeleteFunc(r.inboxes[1], func(m actors.Message) bool { // a friend's messages may follow
-				_, told := m.(*actors.Told)
+				_, told := m.(*protocol.Told)
 				return !told || random.IntN(2) == 0
 			})
-			r.step(1, &actors.Claimed{User: "u1", Session: session, Resume: c})
+			r.step(1, &protocol.Claimed{User: "u1", Session: session, Resume: c})
 		}
 		r.now, r.views, r.story = r.now.Add(8*time.Second), nil, nil
-		resume(&actors.Checkpoint{Fixes: []model.Fix{cached}, Heard: cached.TS, Until: fix.TS + 60_000, CutOff: true})
+		resume(&protocol.Checkpoint{Fixes: []model.Fix{cached}, Heard: cached.TS, Until: fix.TS + 60_000, CutOff: true})
 		for end := r.now.Add(25 * time.Second); r.now.Before(end) && len(r.story) < 30; {
 			switch random.IntN(11) {
 			case 0, 1:
@@ -133,13 +134,13 @@ func TestResume_NoOrderOfEventsGivesAnIncompleteView(t *testing.T) {
 				advance(3 * time.Second)
 				r.step(1, &actors.Tick{})
 			case 4:
-				if r.step(1, &actors.Offer{Ask: 1, Device: "phone"}) == actors.MoveNow || random.IntN(4) == 0 {
-					resume(r.step(1, &actors.HandOver{Ask: 1, Session: r.cores[1].session + 1e6}).(*actors.Checkpoint))
+				if r.step(1, &protocol.Offer{Ask: 1, Device: "phone"}) == protocol.MoveNow || random.IntN(4) == 0 {
+					resume(r.step(1, &protocol.HandOver{Ask: 1, Session: r.cores[1].session + 1e6}).(*protocol.Checkpoint))
 				}
 			case 5:
-				r.step(1, &actors.Attach{Conn: 1, Device: "phone"})
+				r.step(1, &protocol.Attach{Conn: 1, Device: "phone"})
 			case 6:
-				r.step(1, &actors.Rest{Conn: 1, Device: "phone"})
+				r.step(1, &protocol.Rest{Conn: 1, Device: "phone"})
 			case 7:
 				report(2, 0)
 			default:

@@ -8,13 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 func reads(out *actors.Outbox) bool {
-	return slices.ContainsFunc(out.Effects, func(e actors.Effect) bool { return e.Kind == actors.LoadFriends })
+	return slices.ContainsFunc(out.Effects, func(e actors.Effect) bool { return e.Kind == protocol.LoadFriendsEffect })
 }
 
 func modeToBob(s *State) presence.Mode {
@@ -27,8 +28,8 @@ var hidden = model.Share{Mode: presence.None}
 // reread answers a read of alice's friendships.
 func reread(s *State, now time.Time, asOf uint64, row model.Friendship) {
 	row.Friend, row.Public = 2, "bob"
-	s.Step(now, &actors.FriendsLoaded{Self: "alice", AsOf: asOf, Friends: []model.Friendship{row}}, new(actors.Outbox))
-	s.Step(now, &actors.Located{Online: []presence.UserID{2}, Nodes: []mesh.Node{7}}, new(actors.Outbox))
+	s.Step(now, &protocol.FriendsLoaded{Self: "alice", AsOf: asOf, Friends: []model.Friendship{row}}, new(actors.Outbox))
+	s.Step(now, &protocol.Located{Online: []presence.UserID{2}, Nodes: []mesh.Node{7}}, new(actors.Outbox))
 }
 
 func TestU27_AHandoverKeepsTheOrderOfOldRevisions(t *testing.T) {
@@ -36,12 +37,12 @@ func TestU27_AHandoverKeepsTheOrderOfOldRevisions(t *testing.T) {
 	for _, asOf := range []uint64{5, 3e9, 1<<32 - 1, 1 << 32, 1<<40 + 7} {
 		for _, gap := range []uint64{1, 3e9, 1 << 32} {
 			s := loggedIn(now, model.Share{})
-			s.Step(now, &actors.Resync{}, new(actors.Outbox))
+			s.Step(now, &protocol.Resync{}, new(actors.Outbox))
 			reread(s, now, asOf, model.Friendship{Rev: 1})
 			s, out := move(t, s, now)
-			s.Step(now, &actors.ShareChanged{Friend: 2, Share: hidden, Rev: asOf - 1}, out)
+			s.Step(now, &protocol.ShareChanged{Friend: 2, Share: hidden, Rev: asOf - 1}, out)
 			require.Equal(t, presence.Exact, modeToBob(s), "the read is later")
-			s.Step(now, &actors.ShareChanged{Friend: 2, Share: hidden, Rev: asOf + gap}, out)
+			s.Step(now, &protocol.ShareChanged{Friend: 2, Share: hidden, Rev: asOf + gap}, out)
 			require.Equal(t, presence.None, modeToBob(s), "%d + %d", asOf, gap)
 			require.False(t, reads(out))
 		}
@@ -51,10 +52,10 @@ func TestU27_AHandoverKeepsTheOrderOfOldRevisions(t *testing.T) {
 func TestU27_ChangesThatCannotBeOrderedAreVerified(t *testing.T) {
 	now := time.UnixMilli(1_800_000_000_000)
 	s, out := loggedIn(now, model.Share{}), new(actors.Outbox)
-	s.Step(now, &actors.ShareChanged{Friend: 2, Share: hidden, Rev: 3}, out)
-	s.Step(now, &actors.ShareChanged{Friend: 9, Rev: 3e9}, out)
+	s.Step(now, &protocol.ShareChanged{Friend: 2, Share: hidden, Rev: 3}, out)
+	s.Step(now, &protocol.ShareChanged{Friend: 9, Rev: 3e9}, out)
 	require.False(t, reads(out))
-	s.Step(now, &actors.ShareChanged{Friend: 2, Rev: 2}, out)
+	s.Step(now, &protocol.ShareChanged{Friend: 2, Rev: 2}, out)
 	require.True(t, reads(out))
 	reread(s, now, 3e9, model.Friendship{Mine: hidden, Rev: 3})
 	require.Equal(t, presence.None, modeToBob(s))
@@ -63,7 +64,7 @@ func TestU27_ChangesThatCannotBeOrderedAreVerified(t *testing.T) {
 func TestU27_AReadFromBeforeAGapDoesNotEndAHide(t *testing.T) {
 	now := time.UnixMilli(1_800_000_000_000)
 	s := loggedIn(now, model.Share{})
-	for _, m := range []actors.Message{&actors.Resync{}, &actors.ShareChanged{Share: hidden, Rev: 3}, &actors.ShareChanged{Friend: 9, Rev: 3e9}} {
+	for _, m := range []actors.Message{&protocol.Resync{}, &protocol.ShareChanged{Share: hidden, Rev: 3}, &protocol.ShareChanged{Friend: 9, Rev: 3e9}} {
 		s.Step(now, m, new(actors.Outbox))
 	}
 	reread(s, now, 2, model.Friendship{Rev: 1})

@@ -3,6 +3,7 @@ package user
 import (
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -53,7 +54,7 @@ func (t *turn) withdrawRooms(nodes mesh.Nodes) {
 			if !slices.Contains(in.told, conn) {
 				continue
 			}
-			t.out.Tell(conn, news)
+			protocol.Tell(t.out, conn, news)
 			if !slices.Contains(in.asked, conn) { // it needs a state even if no news is missing
 				in.asked = append(in.asked, conn)
 			}

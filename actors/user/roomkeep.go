@@ -1,7 +1,7 @@
 package user
 
 import (
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -11,18 +11,18 @@ const keepEvery = presence.Millis(30_000)
 
 // keeping is what a room with Keep has stored of the user.
 type keeping struct {
-	saved  actors.Shown
+	saved  protocol.Shown
 	saveAt presence.Millis // the earliest time for the next
 	asOf   uint64          // see model.KeptPosition.Rev
 }
 
 // keepPosition stores what the room may show, if that has changed and it is time.
-func (t *turn) keepPosition(in *inRoom, shown actors.Shown) {
+func (t *turn) keepPosition(in *inRoom, shown protocol.Shown) {
 	// Without its area, the position would take the stored one from peers who have `area`.
 	awaitsArea := t.area != nil && t.area.shown == nil && t.area.saving != 0
 	switch {
 	case awaitsArea:
-	case !in.stay.Kept() || in.left || shown == in.saved || shown == actors.Shown{}:
+	case !in.stay.Kept() || in.left || shown == in.saved || shown == protocol.Shown{}:
 	case t.now < in.saveAt:
 		t.wakeBy(in.saveAt)
 	default:

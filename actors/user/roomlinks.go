@@ -1,7 +1,7 @@
 package user
 
 import (
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -22,7 +22,7 @@ func (t *turn) redateLinks() {
 
 // shownByLink removes from shown what was stale when the user entered the room of a follow link.
 // It goes by the time of the position, because a report also renews the user while its fix is held back.
-func (t *turn) shownByLink(in *inRoom, shown actors.Shown) actors.Shown {
+func (t *turn) shownByLink(in *inRoom, shown protocol.Shown) protocol.Shown {
 	if t.position != nil && t.vouched() >= in.linkFrom { // the device has confirmed the position
 		in.linkFrom = min(in.linkFrom, t.position.TS)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/domain/roompos"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -25,7 +26,7 @@ type peerQuery struct {
 	peers   []presence.RoomPeer
 }
 
-func (t *turn) onSeePeers(m *actors.SeePeers) {
+func (t *turn) onSeePeers(m *protocol.SeePeers) {
 	if t.extra == nil || t.extra.roomState.empty() {
 		t.out.Reply(m.Ask, []presence.RoomPeer(nil))
 		return
@@ -49,7 +50,7 @@ func (t *turn) advanceQuery(c *roomCalls) {
 	for i := range x.rooms {
 		if in := &x.rooms[i]; in.known && !in.left && in.linkFrom == 0 && !slices.Contains(q.asked, in.stay.Room) {
 			q.asked, q.pending = append(q.asked, in.stay.Room), append(q.pending, in.stay.Room)
-			t.enterRoom(in, actors.Enter{Conn: peersConn, Tracker: true})
+			t.enterRoom(in, protocol.Enter{Conn: peersConn, Tracker: true})
 		}
 	}
 	waits := func(in inRoom) bool {
@@ -66,7 +67,7 @@ func (t *turn) advanceQuery(c *roomCalls) {
 }
 
 // onPeersState handles the state that a query has asked for. It is incomplete, so no connection gets it.
-func (t *turn) onPeersState(in *inRoom, m *actors.News) {
+func (t *turn) onPeersState(in *inRoom, m *protocol.News) {
 	if m.Tenure == in.tenure {
 		in.received++
 	}

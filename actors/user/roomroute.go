@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -24,7 +25,7 @@ type route struct {
 	awaited   []actors.Ask // sent to another node and not answered; the newest MaxConns
 
 	seq     uint64          // of the latest Enter
-	reviews uint64          // see actors.CurbsChanged
+	reviews uint64          // see protocol.CurbsChanged
 	since   presence.Millis // when the wait for a confirmation began; 0 = confirmed
 	checkAt presence.Millis // when to enter again; 0 = never
 
@@ -41,14 +42,14 @@ type question struct {
 }
 
 func (in *inRoom) address() actors.Address {
-	to := actors.Room(in.stay.Room)
+	to := protocol.Room(in.stay.Room)
 	to.Node = in.node
 	return to
 }
 
 // enterRoom tells the room that the user is in it, or has left. Of m, only Conn, Behind
 // and Tracker are used.
-func (t *turn) enterRoom(in *inRoom, m actors.Enter) {
+func (t *turn) enterRoom(in *inRoom, m protocol.Enter) {
 	if t.cfg.RoomCheck > 0 {
 		in.seq++
 		if in.since == 0 {
@@ -92,12 +93,12 @@ func (t *turn) onRoomDown(m *actors.Down) {
 	case in.left && m.Reason != actors.NoConnection:
 		t.finishLeaving(in)
 	case in.since == 0: // otherwise the retry does it, so that a dead room causes no busy loop
-		t.enterRoom(in, actors.Enter{})
+		t.enterRoom(in, protocol.Enter{})
 	}
 }
 
 func (t *turn) findRoom(in *inRoom) {
-	t.out.Send(actors.Ledger, &actors.FindRoom{User: t.id, Room: in.stay.ID, Key: in.stay.Room})
+	t.out.Send(protocol.Ledger, &protocol.FindRoom{User: t.id, Room: in.stay.ID, Key: in.stay.Room})
 }
 
 func (t *turn) checkRoomAfter(in *inRoom, d time.Duration) {
@@ -105,7 +106,7 @@ func (t *turn) checkRoomAfter(in *inRoom, d time.Duration) {
 	t.wakeBy(in.checkAt)
 }
 
-func (t *turn) onRoomFound(m *actors.RoomFound) {
+func (t *turn) onRoomFound(m *protocol.RoomFound) {
 	in := t.room(m.Room)
 	if in == nil || in.known && in.node == m.Owner {
 		return
@@ -113,12 +114,12 @@ func (t *turn) onRoomFound(m *actors.RoomFound) {
 	t.demonitorRoom(in)
 	if in.node != m.Owner { // the former owner will not answer, and the client's later frames wait
 		for _, ask := range in.awaited {
-			t.out.Reply(ask, actors.RoomAnswer{Refusal: actors.NotNow})
+			t.out.Reply(ask, protocol.RoomAnswer{Refusal: protocol.NotNow})
 		}
 		in.awaited = nil
 	}
 	in.node, in.known = m.Owner, true
-	t.enterRoom(in, actors.Enter{Behind: len(in.asked) > 0})
+	t.enterRoom(in, protocol.Enter{Behind: len(in.asked) > 0})
 	for _, q := range in.queue {
 		t.askRoom(in, q)
 	}
@@ -133,7 +134,7 @@ func (t *turn) askRoom(in *inRoom, q question) {
 	}
 }
 
-func (t *turn) onAnswered(m *actors.Answered) {
+func (t *turn) onAnswered(m *protocol.Answered) {
 	t.out.Reply(m.Ask, m.Answer)
 	for i := range t.rooms() {
 		in := &t.rooms()[i]
@@ -142,7 +143,7 @@ func (t *turn) onAnswered(m *actors.Answered) {
 }
 
 // onGreet enters again a room that has lost the user, or has moved.
-func (t *turn) onGreet(m *actors.Greet) {
+func (t *turn) onGreet(m *protocol.Greet) {
 	switch in := t.room(m.Room); {
 	case in == nil || m.Node != in.node:
 	case in.left:
@@ -150,12 +151,12 @@ func (t *turn) onGreet(m *actors.Greet) {
 	default:
 		in.known = !t.cfg.RoomsShared
 		if in.since == 0 { // otherwise the retry does it, so that refusals cannot cause a busy loop
-			t.enterRoom(in, actors.Enter{})
+			t.enterRoom(in, protocol.Enter{})
 		}
 	}
 }
 
-func (t *turn) onSeated(m *actors.Seated) {
+func (t *turn) onSeated(m *protocol.Seated) {
 	in := t.room(m.Room)
 	if in == nil || in.left || !in.known || m.Node != in.node || m.Tenure < in.stay.Tenure {
 		return
@@ -171,7 +172,7 @@ func (t *turn) onSeated(m *actors.Seated) {
 		return
 	default:
 		in.askAt = t.now + millis(roomRetry)
-		t.enterRoom(in, actors.Enter{Behind: true})
+		t.enterRoom(in, protocol.Enter{Behind: true})
 		return
 	}
 	t.checkRoomAfter(in, t.untilRoomCheck(in.stay.Room))
@@ -190,12 +191,12 @@ func (t *turn) untilRoomCheck(room model.RoomKey) time.Duration {
 }
 
 func (t *turn) unavailable(in *inRoom) bool {
-	return in.since != 0 && t.now-in.since >= millis(actors.RoomPatience)
+	return in.since != 0 && t.now-in.since >= millis(protocol.RoomPatience)
 }
 
-func (t *turn) refuseQueue(in *inRoom, why actors.Refusal) {
+func (t *turn) refuseQueue(in *inRoom, why protocol.Refusal) {
 	for _, q := range in.queue {
-		t.out.Reply(q.ask, actors.RoomAnswer{Refusal: why})
+		t.out.Reply(q.ask, protocol.RoomAnswer{Refusal: why})
 	}
 	in.queue = nil
 }
@@ -236,12 +237,12 @@ func (t *turn) checkRooms() {
 
 func (t *turn) checkRoom(in *inRoom) {
 	if t.unavailable(in) {
-		t.refuseQueue(in, actors.NotNow)
+		t.refuseQueue(in, protocol.NotNow)
 	}
 	// The last owner is tried as well: it may be only this node that cannot reach Redis.
 	if in.since != 0 && in.known && t.cfg.RoomsShared {
 		t.findRoom(in)
 	}
-	t.enterRoom(in, actors.Enter{})
+	t.enterRoom(in, protocol.Enter{})
 	t.checkRoomAfter(in, roomRetry)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/domain/followlink"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -37,10 +38,10 @@ func (s *State) roomCalls() *roomCalls {
 // inRoom is a room that the user is in, and what it was told last.
 type inRoom struct {
 	stay  model.Stay
-	shown actors.Shown
+	shown protocol.Shown
 	told  []model.ConnID // which connections have its state: only these are told the rest
 	left  bool           // the user is there no more, and the room has not heard of it
-	part  *actors.Part   // repeated while left
+	part  *protocol.Part // repeated while left
 	cell  coarseCell
 	peers []presence.PublicID // the other peers in the clients' view; kept only for a room on another node
 
@@ -52,41 +53,41 @@ type inRoom struct {
 // inRooms is the part of Step that is about rooms.
 func (t *turn) inRooms(m actors.Message) {
 	switch m := m.(type) {
-	case *actors.News:
+	case *protocol.News:
 		t.onNews(m)
-	case *actors.Join:
+	case *protocol.Join:
 		t.onJoin(m)
-	case *actors.Quit:
+	case *protocol.Quit:
 		t.onQuit(m)
-	case *actors.HideIn:
+	case *protocol.HideIn:
 		t.onHideIn(m)
-	case *actors.Withdrawn:
+	case *protocol.Withdrawn:
 		t.keepNow(m.Rev)
 		t.cutGrace(m.Viewer)
-	case *actors.SeePeers:
+	case *protocol.SeePeers:
 		t.onSeePeers(m)
-	case *actors.WatchAbsent:
+	case *protocol.WatchAbsent:
 		t.onWatchAbsent(m)
-	case *actors.Greet:
+	case *protocol.Greet:
 		t.onGreet(m)
-	case *actors.Say:
+	case *protocol.Say:
 		t.toRoom(m.Room, m.Ask, m)
-	case *actors.Signal:
+	case *protocol.Signal:
 		t.toRoom(m.Room, m.Ask, m)
-	case *actors.Answered:
+	case *protocol.Answered:
 		t.onAnswered(m)
-	case *actors.RoomFound:
+	case *protocol.RoomFound:
 		t.onRoomFound(m)
-	case *actors.Seated:
+	case *protocol.Seated:
 		t.onSeated(m)
-	case *actors.StaysChanged:
+	case *protocol.StaysChanged:
 		t.resumeRooms()
 	case *actors.Down:
 		t.onRoomDown(m)
 	case *actors.Result:
 		t.onResumed(m)
 	default:
-		t.out.Count(actors.Unhandled, 1)
+		protocol.Count(t.out, protocol.Unhandled, 1)
 	}
 }
 
@@ -104,7 +105,7 @@ func (s *State) room(key model.RoomKey) *inRoom {
 }
 
 // onJoin puts the user into a room, or has its state told again.
-func (t *turn) onJoin(m *actors.Join) {
+func (t *turn) onJoin(m *protocol.Join) {
 	if m.Full {
 		t.awaitSeat(m.Stay.Room)
 		return
@@ -142,7 +143,7 @@ func (t *turn) onJoin(m *actors.Join) {
 	if m.Conn != 0 {
 		in.asked = append(in.asked, m.Conn)
 	}
-	t.enterRoom(in, actors.Enter{Conn: m.Conn})
+	t.enterRoom(in, protocol.Enter{Conn: m.Conn})
 }
 
 func (s *State) rooms() []inRoom {
@@ -168,14 +169,14 @@ func (t *turn) trackInRooms() {
 func (t *turn) resumeRooms() {
 	if t.marked(tracked) && t.cfg.RoomCheck > 0 {
 		t.roomCalls().resuming++
-		t.out.Call(actors.ResumeStays{User: t.id})
+		t.out.Call(protocol.ResumeStays{User: t.id})
 	}
 }
 
 func (t *turn) onResumed(m *actors.Result) {
-	request, ok := m.Request.(actors.ResumeStays)
+	request, ok := m.Request.(protocol.ResumeStays)
 	if !ok {
-		t.out.Count(actors.Unhandled, 1)
+		protocol.Count(t.out, protocol.Unhandled, 1)
 		return
 	}
 	if request.Room != 0 {
@@ -197,9 +198,9 @@ func (t *turn) onResumed(m *actors.Result) {
 func (t *turn) toRoom(id presence.RoomID, ask actors.Ask, m actors.Message) {
 	switch in := t.roomCalled(id); {
 	case in == nil:
-		t.out.Reply(ask, actors.RoomAnswer{Refusal: actors.NotThere})
+		t.out.Reply(ask, protocol.RoomAnswer{Refusal: protocol.NotThere})
 	case t.unavailable(in), len(in.queue) >= MaxConns:
-		t.out.Reply(ask, actors.RoomAnswer{Refusal: actors.NotNow})
+		t.out.Reply(ask, protocol.RoomAnswer{Refusal: protocol.NotNow})
 	case in.known:
 		t.askRoom(in, question{ask, m})
 	default:
@@ -222,10 +223,10 @@ func (s *State) roomCalled(id presence.RoomID) *inRoom {
 
 // onQuit takes the user out of a room, which tells all devices: they hear what happens
 // there until the room says that the user has left. Only who asked hears nothing more.
-func (t *turn) onQuit(m *actors.Quit) {
+func (t *turn) onQuit(m *protocol.Quit) {
 	if in := t.room(m.Room); in != nil && !in.left && (m.Visit == 0 || in.stay.Visit <= m.Visit) {
-		in.left, in.part = true, &actors.Part{User: t.id, Room: m.Room, Visit: in.stay.Visit, Why: m.Why, Conn: m.Conn}
-		t.enterRoom(in, actors.Enter{})
+		in.left, in.part = true, &protocol.Part{User: t.id, Room: m.Room, Visit: in.stay.Visit, Why: m.Why, Conn: m.Conn}
+		t.enterRoom(in, protocol.Enter{})
 		in.told = slices.DeleteFunc(in.told, func(conn model.ConnID) bool { return conn == m.Conn })
 	}
 	t.out.Reply(m.Ask, true)
@@ -237,18 +238,18 @@ func (t *turn) finishLeaving(in *inRoom) {
 	if n.Why == presence.WhyKicked {
 		n.Event = model.RoomClosed
 	}
-	t.onNews(&actors.News{Room: in.stay.Room, Visit: in.stay.Visit, News: n, Except: in.part.Conn, Last: true})
+	t.onNews(&protocol.News{Room: in.stay.Room, Visit: in.stay.Visit, News: n, Except: in.part.Conn, Last: true})
 }
 
 func (t *turn) leaveRoom(key model.RoomKey) {
-	t.refuseQueue(t.room(key), actors.NotThere)
+	t.refuseQueue(t.room(key), protocol.NotThere)
 	t.demonitorRoom(t.room(key))
 	t.extra.rooms = slices.DeleteFunc(t.extra.rooms, func(in inRoom) bool { return in.stay.Room == key })
 	t.slim()
 }
 
 // onHideIn says whether the user is shown in a room.
-func (t *turn) onHideIn(m *actors.HideIn) {
+func (t *turn) onHideIn(m *protocol.HideIn) {
 	if in := t.room(m.Room); in != nil {
 		if m.Hidden && !in.stay.Hidden {
 			t.spare(0, m.Room, presence.Exact, presence.None)
@@ -258,7 +259,7 @@ func (t *turn) onHideIn(m *actors.HideIn) {
 }
 
 // onNews passes on what a room says.
-func (t *turn) onNews(m *actors.News) {
+func (t *turn) onNews(m *protocol.News) {
 	switch in := t.room(m.Room); {
 	case in == nil:
 	case m.Last:
@@ -273,13 +274,13 @@ func (t *turn) onNews(m *actors.News) {
 		in.notePeers(m.News)
 		for i := range t.devices() {
 			if conn := t.devices()[i].Conn; slices.Contains(in.told, conn) && (m.Conn == 0 || m.Conn == conn) && wants(&t.devices()[i], m) {
-				t.out.Tell(conn, m.News)
+				protocol.Tell(t.out, conn, m.News)
 			}
 		}
 	}
 }
 
-func (t *turn) onLastNews(in *inRoom, m *actors.News) {
+func (t *turn) onLastNews(in *inRoom, m *protocol.News) {
 	if in.stay.Visit > m.Visit {
 		return // the user is there again
 	}
@@ -291,14 +292,14 @@ func (t *turn) onLastNews(in *inRoom, m *actors.News) {
 	}
 	for _, conn := range t.Connections() {
 		if conn != m.Except {
-			t.out.Tell(conn, m.News)
+			protocol.Tell(t.out, conn, m.News)
 		}
 	}
 }
 
 // onRoomState passes on a state. That of a new tenure goes to every connection, after
 // `moved` for those that had the previous one.
-func (t *turn) onRoomState(in *inRoom, m *actors.News) {
+func (t *turn) onRoomState(in *inRoom, m *protocol.News) {
 	t.takePeers(in, m.News.State)
 	in.notePeers(m.News)
 	moved := m.Tenure != in.tenure
@@ -316,9 +317,9 @@ func (t *turn) onRoomState(in *inRoom, m *actors.News) {
 		case !slices.Contains(in.told, conn):
 			in.told = append(in.told, conn)
 		case moved:
-			t.out.Tell(conn, &model.RoomNews{Room: in.stay.ID, Event: model.RoomMoved, V: m.News.V})
+			protocol.Tell(t.out, conn, &model.RoomNews{Room: in.stay.ID, Event: model.RoomMoved, V: m.News.V})
 		}
-		t.out.Tell(conn, m.News)
+		protocol.Tell(t.out, conn, m.News)
 	}
 }
 
@@ -333,7 +334,7 @@ func (t *turn) tellRooms() {
 		t.keepPosition(in, t.keptIn(in, shown))
 		if shown != in.shown && !in.left && in.known {
 			in.shown = shown
-			t.out.Send(in.address(), &actors.Placed{User: t.id, Room: in.stay.Room, Visit: in.stay.Visit, Shown: shown, Reviews: in.reviews})
+			t.out.Send(in.address(), &protocol.Placed{User: t.id, Room: in.stay.Room, Visit: in.stay.Visit, Shown: shown, Reviews: in.reviews})
 		}
 	}
 	if c := t.extra.calls; c != nil {
@@ -345,14 +346,14 @@ func (t *turn) tellRooms() {
 }
 
 // shownIn is what a room may show of the user: no more than everybody may see (U16).
-func (t *turn) shownIn(in *inRoom) actors.Shown {
+func (t *turn) shownIn(in *inRoom) protocol.Shown {
 	if in.linkFrom != 0 {
 		return t.shownByLink(in, t.sharedIn(in))
 	}
 	return t.sharedIn(in)
 }
 
-func (t *turn) sharedIn(in *inRoom) (shown actors.Shown) {
+func (t *turn) sharedIn(in *inRoom) (shown protocol.Shown) {
 	mode := model.Tighter(t.all, t.limit(0, in.stay.Room))
 	if t.marked(late) { // the room may have gained members since, so it keeps what it has
 		if !in.stay.Hidden && mode != presence.None {
@@ -387,7 +388,7 @@ func (t *turn) reviewRooms() {
 	for i := range t.extra.rooms {
 		in := &t.extra.rooms[i]
 		in.reviews++
-		t.out.Send(in.address(), &actors.CurbsChanged{User: t.id, Reviews: in.reviews})
+		t.out.Send(in.address(), &protocol.CurbsChanged{User: t.id, Reviews: in.reviews})
 	}
 }
 
@@ -403,9 +404,9 @@ func (t *turn) partRooms(why presence.Why) {
 		if why == presence.WhyOffline && stay.Kept() {
 			t.keepPosition(in, t.keptIn(in, t.shownIn(in)))
 		}
-		t.out.Send(to, &actors.Part{User: t.id, Room: stay.Room, Visit: stay.Visit, Why: why})
+		t.out.Send(to, &protocol.Part{User: t.id, Room: stay.Room, Visit: stay.Visit, Why: why})
 		if why == presence.WhyLeft { // for good: after the last that they wrote
-			t.out.Send(to, &actors.Forget{User: stay.Public})
+			t.out.Send(to, &protocol.Forget{User: stay.Public})
 		}
 	}
 	t.extra.rooms = nil

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -36,19 +37,19 @@ func (t *turn) checkSeats(c *roomCalls) {
 	}
 	if t.conns > 0 || t.marked(tracked) {
 		for _, room := range c.seats.rooms {
-			t.out.Call(actors.ResumeStays{User: t.id, Room: room})
+			t.out.Call(protocol.ResumeStays{User: t.id, Room: room})
 		}
 	}
 	c.seats = nil
 }
 
 // onSeats takes in the result of a ResumeStays for one room, or a successful one for all.
-func (t *turn) onSeats(request actors.ResumeStays, m *actors.Result) {
+func (t *turn) onSeats(request protocol.ResumeStays, m *actors.Result) {
 	if m.Err != nil {
 		t.awaitSeat(request.Room)
 		return
 	}
 	for _, stay := range m.Value.([]model.Stay) {
-		t.onJoin(&actors.Join{Stay: stay, Full: stay.Visit == 0})
+		t.onJoin(&protocol.Join{Stay: stay, Full: stay.Visit == 0})
 	}
 }

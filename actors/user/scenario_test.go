@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -109,11 +110,11 @@ func TestU5_LeavingAndComingBackIsSeenEachTime(t *testing.T) {
 func TestU1_RadiusIsTheViewers(t *testing.T) {
 	tw, home := pairOf(t, 1000)
 	tw.fix("bob", geo.Offset(home, 3000, 0))
-	tw.world.Send(tw.at("ann"), &actors.SetRadius{Radius: 5000})
+	tw.world.Send(tw.at("ann"), &protocol.SetRadius{Radius: 5000})
 	tw.wait(time.Second)
 	tw.told("ann", "enter bob 3000 m")
 	tw.told("bob")
-	tw.world.Send(tw.at("ann"), &actors.SetRadius{Radius: 200})
+	tw.world.Send(tw.at("ann"), &protocol.SetRadius{Radius: 200})
 	tw.wait(time.Second)
 	require.Empty(t, tw.inspect("ann").Near)
 }
@@ -121,11 +122,11 @@ func TestU1_RadiusIsTheViewers(t *testing.T) {
 func TestU5_FarFriendsAreLeftInPeace(t *testing.T) {
 	tw, home := pairOf(t, 8047)
 	tw.fix("bob", geo.Offset(home, 200_000, 0))
-	before := tw.world.Counts[actors.Owed]
+	before := tw.world.Counts[protocol.Owed]
 	for i := range 100 {
 		tw.fix("bob", geo.Offset(home, 200_000+float64(i*50), 0))
 	}
-	require.Equal(t, before, tw.world.Counts[actors.Owed], "5 km of walking 190 km away")
+	require.Equal(t, before, tw.world.Counts[protocol.Owed], "5 km of walking 190 km away")
 }
 
 func TestU6_BurstCountsAsItsNewestFix(t *testing.T) {
@@ -149,7 +150,7 @@ func TestU6_BacklogMovesNobody(t *testing.T) {
 		tw.batch("bob", model.Fix{At: home, Seq: uint64(100 + i), TS: now - 900_000 + presence.Millis(i*1000)})
 	}
 	tw.told("ann")
-	require.Equal(t, uint64(20), tw.world.Counts[actors.FixLate])
+	require.Equal(t, uint64(20), tw.world.Counts[protocol.FixLate])
 }
 
 func TestU6_DuplicateChangesNothing(t *testing.T) {
@@ -160,7 +161,7 @@ func TestU6_DuplicateChangesNothing(t *testing.T) {
 	tw.wait(time.Minute)
 	tw.batch("bob", fix)
 	tw.told("ann")
-	require.Equal(t, uint64(1), tw.world.Counts[actors.FixDuplicate])
+	require.Equal(t, uint64(1), tw.world.Counts[protocol.FixDuplicate])
 }
 
 func TestU6_ClockAheadDoesNotFreezeADevice(t *testing.T) {
@@ -272,7 +273,7 @@ func TestU13_NinthConnectionClosesTheOldest(t *testing.T) {
 	tw.told("ann", "close 4003")
 	require.Equal(t, user.MaxConns, tw.inspect("ann").Connections)
 	for i := range 100 { // reports of ever new devices are bounded too
-		tw.world.Send(tw.at("ann"), &actors.Rest{Device: model.DeviceID(rune('A' + i))})
+		tw.world.Send(tw.at("ann"), &protocol.Rest{Device: model.DeviceID(rune('A' + i))})
 	}
 	require.Equal(t, user.MaxConns, tw.inspect("ann").Connections)
 }
@@ -362,7 +363,7 @@ func TestU10_SettingsTakeEffectInTheOrderOfTheirRev(t *testing.T) {
 	tw.told("ann", "enter bob 0 m")
 	tw.share("bob", "ann", presence.None, 0)
 	tw.fades("ann", "bob")
-	tw.world.Send(tw.at("bob"), &actors.ShareChanged{Friend: tw.id("ann"), Rev: tw.revs - 1}) // exact, from before
+	tw.world.Send(tw.at("bob"), &protocol.ShareChanged{Friend: tw.id("ann"), Rev: tw.revs - 1}) // exact, from before
 	tw.wait(time.Second)
 	tw.fix("bob", home)
 	tw.told("ann")
@@ -373,8 +374,8 @@ func TestU11_ResyncChangesNothingWhenNothingWasLost(t *testing.T) {
 	tw.fix("bob", home)
 	tw.told("ann", "enter bob 0 m")
 	for range 3 {
-		tw.world.Send(tw.at("ann"), &actors.Resync{})
-		tw.world.Send(tw.at("bob"), &actors.Resync{})
+		tw.world.Send(tw.at("ann"), &protocol.Resync{})
+		tw.world.Send(tw.at("bob"), &protocol.Resync{})
 		tw.wait(time.Second)
 	}
 	tw.told("ann")
@@ -385,7 +386,7 @@ func TestU11_ResyncFindsAFriendWhoVanished(t *testing.T) {
 	tw.fix("bob", home)
 	tw.told("ann", "enter bob 0 m")
 	tw.world.Crash(tw.at("bob"))
-	tw.world.Send(tw.at("ann"), &actors.Resync{})
+	tw.world.Send(tw.at("ann"), &protocol.Resync{})
 	tw.wait(time.Second)
 	tw.told("ann", "gone bob offline")
 }
@@ -450,7 +451,7 @@ func TestU6_APingIsAStill(t *testing.T) {
 	known := model.Fix{At: home, Seq: 1, TS: presence.Millis(tw.world.Now.UnixMilli())}
 	ping := func(fix model.Fix, ago time.Duration) {
 		rests := presence.Millis(tw.world.Now.Add(-ago).UnixMilli())
-		tw.world.Start(tw.at("bob"), &actors.Report{Batch: &model.Batch{
+		tw.world.Start(tw.at("bob"), &protocol.Report{Batch: &model.Batch{
 			Device: "phone", Fixes: []model.Fix{fix}, Rests: rests, Every: 15 * 60_000,
 		}})
 		tw.wait(time.Second)
@@ -470,7 +471,7 @@ func TestU6_APingIsAStill(t *testing.T) {
 
 	tablet := known
 	tablet.At, tablet.TS = geo.Offset(home, 5000, 0), known.TS-1
-	tw.world.Start(tw.at("bob"), &actors.Report{Batch: &model.Batch{Device: "tablet", Fixes: []model.Fix{tablet}, Rests: presence.Millis(tw.world.Now.UnixMilli())}})
+	tw.world.Start(tw.at("bob"), &protocol.Report{Batch: &model.Batch{Device: "tablet", Fixes: []model.Fix{tablet}, Rests: presence.Millis(tw.world.Now.UnixMilli())}})
 	tw.wait(45 * time.Minute)
 	tw.told("ann", "gone bob stale")
 	ping(known, 3*time.Hour) // of a backlog: where the phone was then
@@ -481,7 +482,7 @@ func TestErasedUserIsGone(t *testing.T) {
 	tw, home := pairOf(t, 1000)
 	tw.fix("bob", home)
 	tw.told("ann", "enter bob 0 m")
-	answer := tw.world.Ask(tw.at("bob"), func(a actors.Ask) actors.Message { return &actors.Erased{Ask: a} })
+	answer := tw.world.Ask(tw.at("bob"), func(a actors.Ask) actors.Message { return &protocol.Erased{Ask: a} })
 	require.Equal(t, true, answer)
 	tw.wait(time.Second)
 	tw.told("ann", "gone bob offline")

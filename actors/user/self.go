@@ -1,12 +1,12 @@
 package user
 
 import (
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 )
 
-func (t *turn) onWatchSelf(m *actors.WatchSelf) {
+func (t *turn) onWatchSelf(m *protocol.WatchSelf) {
 	for i := range t.devices() {
 		if d := &t.devices()[i]; d.Conn == m.Conn {
 			d.Mark(position.Watching, true)
@@ -35,5 +35,5 @@ func (t *turn) pushSelf(to *device) {
 			self.Device, self.Here, self.Mock = d.ID, d == to, d.Mock()
 		}
 	}
-	t.out.Push(to.Conn, &model.Change{Self: self})
+	protocol.Push(t.out, to.Conn, &model.Change{Self: self})
 }

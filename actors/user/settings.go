@@ -3,7 +3,7 @@ package user
 import (
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -22,7 +22,7 @@ type shareEnd struct {
 }
 
 // onShareChanged changes how the user shares, with everyone or one friend.
-func (t *turn) onShareChanged(m *actors.ShareChanged) {
+func (t *turn) onShareChanged(m *protocol.ShareChanged) {
 	t.mindShare(m.Share)
 	if m.Friend == 0 {
 		if m.Rev > t.fullRev(t.allRev) {
@@ -68,7 +68,7 @@ func (t *turn) shareWithAll(mode presence.Mode) {
 	if t.listed {
 		e := t.entry(false)
 		e.Urgent = true
-		t.out.Cache(e)
+		protocol.Cache(t.out, e)
 	}
 }
 
@@ -141,8 +141,8 @@ func (t *turn) endShares() {
 }
 
 // onFriendChanged adds or drops a friend.
-func (t *turn) onFriendChanged(m *actors.FriendChanged) {
-	t.onEstranged(&actors.Estranged{})
+func (t *turn) onFriendChanged(m *protocol.FriendChanged) {
+	t.onEstranged(&protocol.Estranged{})
 	id := m.Friendship.Friend
 	if m.Friends {
 		t.addNewcomer(&m.Friendship)
@@ -174,7 +174,7 @@ func (t *turn) onFriendChanged(m *actors.FriendChanged) {
 }
 
 // onNoticed passes a notice on to every connection.
-func (t *turn) onNoticed(m *actors.Noticed) {
+func (t *turn) onNoticed(m *protocol.Noticed) {
 	if m.Notice.Kind == model.Changed { // perhaps a share, or a block
 		t.reviewRooms()
 	}
@@ -188,7 +188,7 @@ func (t *turn) onNoticed(m *actors.Noticed) {
 func (t *turn) notifyAll(n model.Notice) {
 	for i := range t.devices() {
 		if conn := t.devices()[i].Conn; conn != 0 {
-			t.out.Notify(conn, n)
+			protocol.Notify(t.out, conn, n)
 		}
 	}
 }

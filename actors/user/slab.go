@@ -185,7 +185,7 @@ func (d *dormantTable) move(s *slab, size int) {
 	*d = to
 }
 
-// Release implements actors.Releaser. The State keeps a copy of its friends for AfterCrash.
+// Release implements scratch.Releaser. The State keeps a copy of its friends for AfterCrash.
 func (s *State) Release() {
 	if s.dormant.inSlab() {
 		s.dormant.move(nil, s.dormant.len())

@@ -10,6 +10,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -22,7 +24,7 @@ func (s *slab) pagesInUse() (n int) {
 
 // Freeing a block moves another user's, so every table is compared with a plain slice.
 func TestTablesInASlabEqualSlices(t *testing.T) {
-	rng, s := rand.New(rand.NewPCG(1, 2)), slabOf(&actors.Outbox{Shared: new(actors.Shared)})
+	rng, s := rand.New(rand.NewPCG(1, 2)), slabOf(&actors.Outbox{Shared: new(scratch.Shared)})
 	users, want := make([]State, 400), make([][]dormant, 400)
 	for step := range uint32(200_000) {
 		u := rng.IntN(1 + rng.IntN(len(users))) // the first tables outgrow the slab
@@ -59,7 +61,7 @@ func TestTablesInASlabEqualSlices(t *testing.T) {
 
 func TestU13_SlabReturnsMemory(t *testing.T) {
 	const friends, perPage = 32, pageFriends / 32
-	s, users := slabOf(&actors.Outbox{Shared: new(actors.Shared)}), make([]State, 100*perPage)
+	s, users := slabOf(&actors.Outbox{Shared: new(scratch.Shared)}), make([]State, 100*perPage)
 	for i := range friends {
 		for u := range users {
 			users[u].dormant.insert(s, i, dormant{}, 1)
@@ -77,7 +79,7 @@ func TestU13_SlabReturnsMemory(t *testing.T) {
 
 func TestReleasedStateSignsOffAfterACrash(t *testing.T) {
 	cfg, now := Default(), time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
-	out := actors.Outbox{Shared: new(actors.Shared)}
+	out := actors.Outbox{Shared: new(scratch.Shared)}
 	withFriend := func(id, friendID presence.UserID) *State {
 		turn := turn{State: New(&cfg, id, 7), out: &out}
 		turn.insertDormant(&friend{user: friendID, at: geo.Point{Lat: 5 * geo.Units}}, 1)
@@ -95,6 +97,6 @@ func TestReleasedStateSignsOffAfterACrash(t *testing.T) {
 			told = append(told, e.To)
 		}
 	}
-	require.Equal(t, []actors.Address{actors.User(2)}, told)
+	require.Equal(t, []actors.Address{protocol.User(2)}, told)
 	require.Zero(t, slabOf(&out).pagesInUse())
 }

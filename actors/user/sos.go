@@ -1,7 +1,7 @@
 package user
 
 import (
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -125,8 +125,8 @@ func (t *turn) sosFix() *presence.Position {
 }
 
 // ownPosition answers an AskPosition. sent is the fix that came with an SOS, or nil.
-func (t *turn) ownPosition(sent *model.Fix) actors.OwnPosition {
-	own := actors.OwnPosition{Fix: t.sosFix(), Shares: t.shareRev(), Outdated: t.position == nil || t.marked(restored)}
+func (t *turn) ownPosition(sent *model.Fix) protocol.OwnPosition {
+	own := protocol.OwnPosition{Fix: t.sosFix(), Shares: t.shareRev(), Outdated: t.position == nil || t.marked(restored)}
 	if own.Fix == nil {
 		own.Loading = !t.marked(listRead) && t.extra != nil && t.extra.syncing != nil
 	} else {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -13,9 +14,9 @@ import (
 //
 // reports are the user's last ones from history, oldest first. loaded may have an error.
 // sender is the device of a new SOS, or "". sent is as in AskPosition.
-func RecallPosition(cfg *Config, id presence.UserID, now time.Time, loaded *actors.FriendsLoaded, reports []*model.Batch,
+func RecallPosition(cfg *Config, id presence.UserID, now time.Time, loaded *protocol.FriendsLoaded, reports []*model.Batch,
 	sender model.DeviceID, sent *model.Fix,
-) actors.OwnPosition {
+) protocol.OwnPosition {
 	s, out := New(cfg, id, 1), new(actors.Outbox)
 	step := func(at time.Time, m actors.Message) {
 		s.Step(at, m, out)
@@ -34,7 +35,7 @@ func RecallPosition(cfg *Config, id presence.UserID, now time.Time, loaded *acto
 	}
 	step(now, loaded)
 	if sender != "" {
-		step(now, &actors.TakeLead{Device: sender, SOS: true})
+		step(now, &protocol.TakeLead{Device: sender, SOS: true})
 	}
 	t.loadHeldFix(loaded.Lead) // the steps have dropped it, because they take the reports for new ones
 	return t.ownPosition(sent)

@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -89,7 +90,7 @@ func (b *bothPaths) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	b.State.Step(now, m, out)
 	type result struct {
 		effects []actors.Effect
-		counts  [actors.Counters]uint64
+		counts  scratch.Counts
 		state   any
 	}
 	short, general := result{out.Effects, out.Counts, b.Contents()}, result{want.Effects, want.Counts, b.general.Contents()}

@@ -4,6 +4,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -65,17 +66,17 @@ func (s *State) meets() *meeting {
 // amongStrangers handles m if it is about strangers.
 func (t *turn) amongStrangers(m actors.Message) (handled bool) {
 	switch m := m.(type) {
-	case *actors.SeeStrangers:
+	case *protocol.SeeStrangers:
 		t.onSeeStrangers(m)
-	case *actors.Permitted:
+	case *protocol.Permitted:
 		t.onPermitted(m)
-	case *actors.Surroundings:
+	case *protocol.Surroundings:
 		t.onSurroundings(m)
-	case *actors.Estranged:
+	case *protocol.Estranged:
 		t.reviewRooms()
 		t.onEstranged(m)
 	case *actors.Result:
-		if _, handled = m.Request.(actors.ReadLingering); handled {
+		if _, handled = m.Request.(protocol.ReadLingering); handled {
 			t.onLingeringRead(m)
 		}
 		return handled
@@ -86,7 +87,7 @@ func (t *turn) amongStrangers(m actors.Message) (handled bool) {
 }
 
 // onSeeStrangers has the user meet strangers for a time, or no more.
-func (t *turn) onSeeStrangers(m *actors.SeeStrangers) {
+func (t *turn) onSeeStrangers(m *protocol.SeeStrangers) {
 	if t.cfg.Strangers == nil {
 		return
 	}
@@ -120,7 +121,7 @@ func (t *turn) goMeeting(m model.Meeting) {
 
 // resumeMeeting goes on with what an earlier session began, or follows what the user has chosen
 // at another node, unless the user has decided since it was read. again: it is not the first read.
-func (t *turn) resumeMeeting(m *actors.FriendsLoaded, met, again bool) {
+func (t *turn) resumeMeeting(m *protocol.FriendsLoaded, met, again bool) {
 	switch on, d := m.Meeting.Until > t.now, t.meets(); {
 	case t.cfg.Strangers == nil || met:
 	case on && d == nil && !t.ready:
@@ -189,7 +190,7 @@ func (t *turn) tickStrangers() {
 	case d.looks != 0 && t.now >= d.looks:
 		t.lookAround()
 	case d.awaits != 0 && t.now >= d.awaits:
-		t.failList(actors.ListFailure{Cause: actors.CauseTimeout})
+		t.failList(protocol.ListFailure{Cause: protocol.CauseTimeout})
 	}
 }
 
@@ -217,12 +218,12 @@ func (t *turn) lookAround() {
 		if d.asking = true; d.changed < tick {
 			d.changed = 0
 		}
-		t.out.Permit(&actors.Permitting{From: from, Sure: sure, Tick: tick})
+		protocol.Permit(t.out, &protocol.Permitting{From: from, Sure: sure, Tick: tick})
 	}
 }
 
 // onPermitted looks from where the store lets the user look.
-func (t *turn) onPermitted(m *actors.Permitted) {
+func (t *turn) onPermitted(m *protocol.Permitted) {
 	d := t.meets()
 	if d == nil || !d.asking {
 		return
@@ -230,7 +231,7 @@ func (t *turn) onPermitted(m *actors.Permitted) {
 	d.asking = false
 	if m.Err != nil {
 		d.changed = t.now
-		t.failList(actors.ListFailure{Cause: actors.CauseDatabase, Err: m.Err})
+		t.failList(protocol.ListFailure{Cause: protocol.CauseDatabase, Err: m.Err})
 		return
 	}
 	d.from, d.pool, d.placed, d.apart = m.From, m.Pool, !m.None, m.Apart
@@ -246,11 +247,11 @@ func (t *turn) askMirror() {
 	d := t.meets()
 	d.looked, d.awaits = t.cfg.Strangers.ThisTick(t.now), t.now+mirrorPatience
 	t.wakeBy(d.awaits)
-	t.out.Start(actors.Mirror, &actors.LookAround{User: t.id, From: d.from, Pool: d.pool})
+	t.out.Start(protocol.Mirror, &protocol.LookAround{User: t.id, From: d.from, Pool: d.pool})
 }
 
 // onSurroundings shows whom of the people around the user may see.
-func (t *turn) onSurroundings(m *actors.Surroundings) {
+func (t *turn) onSurroundings(m *protocol.Surroundings) {
 	d := t.meets()
 	if d == nil || !d.placed || m.From != d.from || m.Pool != d.pool {
 		return
@@ -285,7 +286,7 @@ func (t *turn) showNobody() {
 func (t *turn) showStatus() {
 	d := t.meets()
 	if d.told = t.strangerStatus(); d.told == model.StrangersNoFix && d.Linger && t.cfg.Strangers.Stored {
-		t.out.Call(actors.ReadLingering{User: t.id})
+		t.out.Call(protocol.ReadLingering{User: t.id})
 	} else {
 		t.showList(nil, d.told, "")
 	}
@@ -295,7 +296,7 @@ func (t *turn) onLingeringRead(m *actors.Result) {
 	switch d := t.meets(); {
 	case d == nil || !d.Linger || t.strangerStatus() != model.StrangersNoFix:
 	case m.Err != nil:
-		t.failList(actors.ListFailure{Cause: actors.CauseDatabase, Err: m.Err})
+		t.failList(protocol.ListFailure{Cause: protocol.CauseDatabase, Err: m.Err})
 	case m.Value.(bool):
 		t.showList(nil, model.StrangersLingering, "")
 	default:
@@ -304,7 +305,7 @@ func (t *turn) onLingeringRead(m *actors.Result) {
 }
 
 // failList empties the list, which may have people who have since left, and reports the cause.
-func (t *turn) failList(f actors.ListFailure) {
+func (t *turn) failList(f protocol.ListFailure) {
 	if t.cfg.Strangers.Stored {
 		t.out.Call(f)
 	}
@@ -392,7 +393,7 @@ func (t *turn) settleAmong() {
 
 // onEstranged has the store say at the next look who is no stranger. Who has done that
 // themselves sees it at once; to the other it must not look like more than a tick.
-func (t *turn) onEstranged(m *actors.Estranged) {
+func (t *turn) onEstranged(m *protocol.Estranged) {
 	d := t.meets()
 	if d == nil {
 		return

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -39,7 +40,7 @@ func (s *subscriber) active(now presence.Millis) bool { return !s.cancelled && n
 
 // onSubscribe also accepts a sender who is not in the friend table, since the friendship
 // may still be loading. Only those in the table are sent positions.
-func (t *turn) onSubscribe(m *actors.Subscribe) {
+func (t *turn) onSubscribe(m *protocol.Subscribe) {
 	if !t.cfg.Far {
 		return
 	}
@@ -55,7 +56,7 @@ func (t *turn) onSubscribe(m *actors.Subscribe) {
 	if f := t.find(m.From); f != nil && (m.Answer || !renewal) {
 		t.owe(f, asked)
 	}
-	t.out.Send(actors.Address{Kind: actors.UserKind, Node: m.Node, ID: uint64(m.From)}, &actors.Subscribed{From: t.id})
+	t.out.Send(actors.Address{Kind: protocol.UserKind, Node: m.Node, ID: uint64(m.From)}, &protocol.Subscribed{From: t.id})
 }
 
 // subscriber returns the entry of id, which is added if necessary.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/domain/revision"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -22,7 +22,7 @@ type syncState struct {
 	retryAt presence.Millis
 	// rows are the friendships for which the location cache gave a partial answer. They
 	// spare the read at retryAt; nil = they have changed.
-	rows     *actors.FriendsLoaded
+	rows     *protocol.FriendsLoaded
 	failures uint8 // of the store, in a row
 	partials uint8 // of readings of the location cache, in a row
 	unread   bool  // all friendships must be read at retryAt
@@ -48,24 +48,24 @@ func (s *syncState) endBackoff() {
 
 // syncing is one reading of all friendships under way, or one search for silent friends.
 type syncing struct {
-	sought  []presence.UserID     // the silent friends; nil = all friendships are read
-	doubted bool                  // the location cache has lost entries meanwhile
-	kept    bool                  // loaded is from an earlier attempt; the friends found then were greeted
-	loaded  *actors.FriendsLoaded // nil until the store has answered
-	changed []presence.UserID     // whose friendship changed meanwhile: what was read is outdated
-	arrived []presence.UserID     // friends who came online meanwhile; the directory may not know them
-	allRev  uint64                // of the latest change of the share with everyone meanwhile
-	again   bool                  // a Resync came meanwhile
-	met     bool                  // the user has decided meanwhile whether to meet strangers
+	sought  []presence.UserID       // the silent friends; nil = all friendships are read
+	doubted bool                    // the location cache has lost entries meanwhile
+	kept    bool                    // loaded is from an earlier attempt; the friends found then were greeted
+	loaded  *protocol.FriendsLoaded // nil until the store has answered
+	changed []presence.UserID       // whose friendship changed meanwhile: what was read is outdated
+	arrived []presence.UserID       // friends who came online meanwhile; the directory may not know them
+	allRev  uint64                  // of the latest change of the share with everyone meanwhile
+	again   bool                    // a Resync came meanwhile
+	met     bool                    // the user has decided meanwhile whether to meet strangers
 }
 
 // waiting is one friendship being read, because its other end introduced itself
 // or became a friend.
 type waiting struct {
 	id      presence.UserID
-	told    *actors.Told // the newest it said; nil = it said nothing, introduce ourselves
-	change  *actors.FriendChanged
-	share   *actors.ShareChanged
+	told    *protocol.Told // the newest it said; nil = it said nothing, introduce ourselves
+	change  *protocol.FriendChanged
+	share   *protocol.ShareChanged
 	read    uint32 // State.read when the store was asked
 	failed  bool   // the store could not say; asked again at retryAt
 	doubted bool   // what followed told may be lost
@@ -88,11 +88,11 @@ func (t *turn) sync() {
 		return
 	}
 	x.syncing = &syncing{}
-	t.out.LoadFriends()
+	protocol.LoadFriends(t.out)
 }
 
 // onFriendsLoaded takes in all friendships, and asks who is online.
-func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
+func (t *turn) onFriendsLoaded(m *protocol.FriendsLoaded) {
 	t.watch(m.Watchlist) // an SOS decides who leads
 	x := t.extra
 	if x == nil || x.syncing == nil || x.syncing.loaded != nil || x.syncing.sought != nil {
@@ -137,7 +137,7 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 }
 
 // onLocated ends a sync, or a search for silent friends.
-func (t *turn) onLocated(m *actors.Located) {
+func (t *turn) onLocated(m *protocol.Located) {
 	x := t.extra
 	if x == nil || x.syncing == nil || x.syncing.loaded == nil && x.syncing.sought == nil {
 		return
@@ -163,7 +163,7 @@ func (t *turn) onLocated(m *actors.Located) {
 
 // meetFriends makes the table of friends what the store and the directory say,
 // and introduces us to everybody in it.
-func (t *turn) meetFriends(sync *syncing, m *actors.Located) {
+func (t *turn) meetFriends(sync *syncing, m *protocol.Located) {
 	online := homesOf(m)
 	slices.Sort(sync.changed)
 	slices.Sort(sync.arrived)
@@ -189,7 +189,7 @@ func (t *turn) meetFriends(sync *syncing, m *actors.Located) {
 	}
 	t.rows = nil
 	t.lookAgain(false)
-	t.onEstranged(&actors.Estranged{})
+	t.onEstranged(&protocol.Estranged{})
 	if d := t.meets(); d != nil && d.looks == 0 {
 		t.mingle()
 	}
@@ -240,7 +240,7 @@ func (t *turn) dismiss(sync *syncing, online homes, partial bool) {
 }
 
 // rowOf returns the friendship with id among those that were read, or nil.
-func rowOf(m *actors.FriendsLoaded, id presence.UserID) *model.Friendship {
+func rowOf(m *protocol.FriendsLoaded, id presence.UserID) *model.Friendship {
 	if m == nil {
 		return nil
 	}
@@ -331,7 +331,7 @@ func (t *turn) retryStore() {
 	for i := range x.waiting {
 		if x.waiting[i].failed {
 			x.waiting[i].failed = false
-			t.out.LoadFriend(x.waiting[i].id)
+			protocol.LoadFriend(t.out, x.waiting[i].id)
 		}
 	}
 }
@@ -339,7 +339,7 @@ func (t *turn) retryStore() {
 // onHello takes in a friend who has just come online. The row that the friend has read
 // counts, unless we know of a change since: it may have been of this friendship, and
 // then the store must say.
-func (t *turn) onHello(m *actors.Hello) {
+func (t *turn) onHello(m *protocol.Hello) {
 	id := m.Told.From
 	if m.AsOf < t.asOf || t.find(id) != nil || t.waitingFor(id) != nil || t.parted(m.Told) {
 		t.onTold(m.Told)
@@ -350,12 +350,12 @@ func (t *turn) onHello(m *actors.Hello) {
 
 // meet handles somebody who says something and is not in the table: a friend of whom
 // we lost sight, or nobody. The store knows.
-func (t *turn) meet(m *actors.Told) {
+func (t *turn) meet(m *protocol.Told) {
 	if t.parted(m) {
-		t.out.Count(actors.ToldLate, 1)
+		protocol.Count(t.out, protocol.ToldLate, 1)
 		return
 	}
-	if m.Kind == actors.SignedOff {
+	if m.Kind == protocol.SignedOff {
 		t.part(m)
 		if w := t.waitingFor(m.From); w != nil && (w.told == nil || w.told.Version < m.Version) {
 			w.told = m
@@ -379,11 +379,11 @@ func (t *turn) await(id presence.UserID) *waiting {
 	}
 	x := t.more()
 	if len(x.waiting) >= MaxWaiting {
-		t.out.Count(actors.PendingFull, 1)
+		protocol.Count(t.out, protocol.PendingFull, 1)
 		return nil
 	}
 	x.waiting = append(x.waiting, waiting{id: id, read: t.read})
-	t.out.LoadFriend(id)
+	protocol.LoadFriend(t.out, id)
 	return &x.waiting[len(x.waiting)-1]
 }
 
@@ -400,7 +400,7 @@ func (t *turn) waitingFor(id presence.UserID) *waiting {
 }
 
 // onFriendLoaded ends the wait for one friendship.
-func (t *turn) onFriendLoaded(m *actors.FriendLoaded) {
+func (t *turn) onFriendLoaded(m *protocol.FriendLoaded) {
 	id := m.Friendship.Friend
 	w := t.waitingFor(id)
 	if w == nil {
@@ -433,15 +433,15 @@ func (t *turn) onFriendLoaded(m *actors.FriendLoaded) {
 
 // welcome adds a friend whose friendship the store has confirmed, to us or to them. The row
 // was read no earlier than the Rev since.
-func (t *turn) welcome(row model.Friendship, friends bool, told *actors.Told, since uint32) {
+func (t *turn) welcome(row model.Friendship, friends bool, told *protocol.Told, since uint32) {
 	if !friends {
-		t.out.Count(actors.ToldUnknown, 1)
+		protocol.Count(t.out, protocol.ToldUnknown, 1)
 		return
 	}
 	if t.marked(late) && t.ready && row.Rev > t.fullRev(t.read) { // a greeting can overtake the FriendChanged
 		t.addNewcomer(&row)
 	}
-	if told != nil && told.Kind == actors.SignedOff {
+	if told != nil && told.Kind == protocol.SignedOff {
 		return
 	}
 	if told == nil { // became a friend; it may not be online, so it gets no entry yet
@@ -451,7 +451,7 @@ func (t *turn) welcome(row model.Friendship, friends bool, told *actors.Told, si
 	if x := t.extra; x != nil && x.syncing != nil {
 		x.syncing.arrived = append(x.syncing.arrived, row.Friend)
 	}
-	if told.Kind == actors.AtPosition && t.find(row.Friend) == nil { // most are dormant from the start
+	if told.Kind == protocol.AtPosition && t.find(row.Friend) == nil { // most are dormant from the start
 		f := newFriend(row.Friend)
 		if t.setShare(&f, row.Mine, row.Rev); since == t.read {
 			t.confirm(&f)
@@ -468,7 +468,7 @@ func (t *turn) welcome(row model.Friendship, friends bool, told *actors.Told, si
 		t.confirm(f)
 	}
 	t.hear(f, told)
-	if added && told.Kind != actors.AtPosition && !told.Answer {
+	if added && told.Kind != protocol.AtPosition && !told.Answer {
 		// It answered what we said before we had an entry to remember that in,
 		// and both of us may have changed our minds since.
 		t.owe(f, asked|asking)
@@ -489,9 +489,9 @@ func (t *turn) introduce(row model.Friendship) {
 	stranger.setMode(row.Mine.At(t.now))
 	switch mode := t.modeTo(&stranger); {
 	case mode == presence.None && t.hidesFrom(&stranger):
-		t.send(&stranger, &actors.Told{Kind: actors.NotShared}, asking)
+		t.send(&stranger, &protocol.Told{Kind: protocol.NotShared}, asking)
 	case !t.located, mode == presence.None, mode == presence.Area && !t.areaShownTo(&stranger):
-		t.send(&stranger, &actors.Told{Kind: actors.NoPosition}, asking)
+		t.send(&stranger, &protocol.Told{Kind: protocol.NoPosition}, asking)
 	default:
 		t.sendPosition(&stranger, mode, false, asking)
 	}

@@ -3,13 +3,13 @@ package user
 import (
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // onTold takes in what another user says of itself.
-func (t *turn) onTold(m *actors.Told) {
+func (t *turn) onTold(m *protocol.Told) {
 	if i, ok := t.activePlace(m.From); ok {
 		t.hear(&t.active[i], m)
 	} else if i, ok := t.dormantPlace(m.From); ok {
@@ -23,8 +23,8 @@ func (t *turn) onTold(m *actors.Told) {
 
 // hearDormant hears dormant friend number i. One who only moves stays dormant as a rule, and
 // then nothing is allocated.
-func (t *turn) hearDormant(i int, m *actors.Told) {
-	if m.Kind != actors.AtPosition || !t.packs() {
+func (t *turn) hearDormant(i int, m *protocol.Told) {
+	if m.Kind != protocol.AtPosition || !t.packs() {
 		t.hear(t.activate(i), m)
 		return
 	}
@@ -37,26 +37,26 @@ func (t *turn) hearDormant(i int, m *actors.Told) {
 }
 
 // hear takes in what f says of itself, and tells f what is owed to it then.
-func (t *turn) hear(f *friend, m *actors.Told) {
+func (t *turn) hear(f *friend, m *protocol.Told) {
 	why := met
 	if m.Answer {
 		why = asked
 	}
 	if !f.supersedes(m.Version) {
-		t.out.Count(actors.ToldLate, 1) // U10; but an answer may still be waited for
+		protocol.Count(t.out, protocol.ToldLate, 1) // U10; but an answer may still be waited for
 		if m.Answer {
 			t.owe(f, why)
 		}
 		return
 	}
-	if m.Kind == actors.NotShared {
+	if m.Kind == protocol.NotShared {
 		t.fade(f, t.shownUntil(f, m)) // before the greeting is forgotten
 	}
 	t.answered(m.From)
 	f.node = m.Node
 	f.exit = exitSteps(m.Radius)
 	switch m.Kind {
-	case actors.AtPosition:
+	case protocol.AtPosition:
 		news := t.hearPosition(f, m)
 		if why == met && t.steady(f) {
 			if news {
@@ -68,10 +68,10 @@ func (t *turn) hear(f *friend, m *actors.Told) {
 		t.look(f, news)
 		f.tidySlot()
 		t.movePin(m)
-	case actors.NoPosition:
+	case protocol.NoPosition:
 		t.forget(f, model.Left)
 		f.put(hides, false)
-	case actors.SignedOff:
+	case protocol.SignedOff:
 		t.drop(f, model.Left)
 		t.part(m)
 		return
@@ -81,7 +81,7 @@ func (t *turn) hear(f *friend, m *actors.Told) {
 }
 
 // hearPosition records where f is, and reports whether clients have to be told.
-func (t *turn) hearPosition(f *friend, m *actors.Told) (news bool) {
+func (t *turn) hearPosition(f *friend, m *protocol.Told) (news bool) {
 	// Unless it is blurred, f was shown at f.at. That spares a read of slot.shown, which is
 	// rarely in a processor's cache.
 	moved := !f.has(blurred) && f.at != m.At && !t.cfg.noShortPath
@@ -172,7 +172,7 @@ type parting struct {
 }
 
 // part remembers that the sender of m has signed off.
-func (t *turn) part(m *actors.Told) {
+func (t *turn) part(m *protocol.Told) {
 	x := t.more()
 	earlier := x.recentPartings()
 	x.partings = new(append(earlier[max(0, len(earlier)-maxPartings+1):], parting{id: m.From, version: m.Version, until: t.now + partingMemory}))
@@ -180,7 +180,7 @@ func (t *turn) part(m *actors.Told) {
 }
 
 // parted reports whether the sender of m has signed off since it sent m.
-func (t *turn) parted(m *actors.Told) bool {
+func (t *turn) parted(m *protocol.Told) bool {
 	if t.extra == nil {
 		return false
 	}

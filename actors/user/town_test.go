@@ -8,10 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/testkit/worldtest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -19,7 +20,7 @@ import (
 // told step by step.
 type town struct {
 	t      *testing.T
-	world  *actorstest.World
+	world  *worldtest.World
 	cfg    user.Config
 	names  []presence.PublicID
 	shares map[[2]presence.UserID]model.Share
@@ -32,7 +33,7 @@ type town struct {
 }
 
 func newTown(t *testing.T, radius float32, names ...presence.PublicID) *town {
-	w := actorstest.NewWorld(1, time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC))
+	w := worldtest.NewWorld(1, time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC))
 	tw := &town{
 		t: t, world: w, cfg: user.Default(), names: names, shares: map[[2]presence.UserID]model.Share{},
 		seqs: map[presence.UserID]uint64{}, revs: 1, events: map[presence.PublicID][]string{}, owners: map[model.ConnID]presence.PublicID{},
@@ -57,7 +58,7 @@ func (tw *town) id(name presence.PublicID) presence.UserID {
 	return 0
 }
 
-func (tw *town) at(name presence.PublicID) actors.Address { return actors.User(tw.id(name)) }
+func (tw *town) at(name presence.PublicID) actors.Address { return protocol.User(tw.id(name)) }
 
 func (tw *town) row(id, friend presence.UserID) model.Friendship {
 	return model.Friendship{
@@ -66,8 +67,8 @@ func (tw *town) row(id, friend presence.UserID) model.Friendship {
 	}
 }
 
-func (tw *town) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
-	m := &actors.FriendsLoaded{Self: tw.names[id-1], All: tw.shares[[2]presence.UserID{id, 0}], AllRev: tw.revs, AsOf: tw.revs}
+func (tw *town) LoadFriends(id presence.UserID) *protocol.FriendsLoaded {
+	m := &protocol.FriendsLoaded{Self: tw.names[id-1], All: tw.shares[[2]presence.UserID{id, 0}], AllRev: tw.revs, AsOf: tw.revs}
 	for i := range tw.names {
 		if friend := presence.UserID(i + 1); friend != id {
 			m.Friends = append(m.Friends, tw.row(id, friend))
@@ -76,27 +77,27 @@ func (tw *town) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
 	return m
 }
 
-func (tw *town) LoadFriend(id, friend presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{Friendship: tw.row(id, friend), Friends: true}
+func (tw *town) LoadFriend(id, friend presence.UserID) *protocol.FriendLoaded {
+	return &protocol.FriendLoaded{Friendship: tw.row(id, friend), Friends: true}
 }
 
 func (tw *town) watch(_ actors.Address, e *actors.Effect) {
 	note := func(format string, args ...any) {
-		name := tw.owners[e.Conn]
+		name := tw.owners[protocol.ArgsOf(e).Conn]
 		tw.events[name] = append(tw.events[name], fmt.Sprintf(format, args...))
 	}
 	switch e.Kind {
-	case actors.Push:
-		for _, n := range e.Change.Near {
+	case protocol.PushEffect:
+		for _, n := range protocol.ArgsOf(e).Change.Near {
 			if n.Entered {
 				note("enter %s %.0f m", n.Position.User, n.Distance)
 			}
 		}
-		for _, g := range e.Change.Gone {
+		for _, g := range protocol.ArgsOf(e).Change.Gone {
 			note("gone %s %s", g.User, g.Reason)
 		}
-	case actors.Close:
-		note("close %d", e.Code)
+	case protocol.CloseEffect:
+		note("close %d", protocol.ArgsOf(e).Code)
 	}
 }
 
@@ -107,12 +108,12 @@ func (tw *town) connect(name presence.PublicID, device model.DeviceID) model.Con
 	if device == "phone" {
 		tw.phones[name] = tw.conns
 	}
-	tw.world.Start(tw.at(name), &actors.Attach{Conn: tw.conns, Device: device})
+	tw.world.Start(tw.at(name), &protocol.Attach{Conn: tw.conns, Device: device})
 	return tw.conns
 }
 
 func (tw *town) disconnect(name presence.PublicID, conn model.ConnID) {
-	tw.world.Send(tw.at(name), &actors.Detach{Conn: conn})
+	tw.world.Send(tw.at(name), &protocol.Detach{Conn: conn})
 }
 
 // fix reports a position now; change may make it another fix.
@@ -136,7 +137,7 @@ func (tw *town) batch(name presence.PublicID, fixes ...model.Fix) {
 }
 
 func (tw *town) still(name presence.PublicID) {
-	tw.world.Send(tw.at(name), &actors.Rest{Device: "phone", Conn: tw.phones[name]})
+	tw.world.Send(tw.at(name), &protocol.Rest{Device: "phone", Conn: tw.phones[name]})
 	tw.wait(500 * time.Millisecond)
 }
 
@@ -148,7 +149,7 @@ func (tw *town) share(name, friend presence.PublicID, mode presence.Mode, until 
 	}
 	key := [2]presence.UserID{id, other}
 	tw.shares[key] = model.NewShare(mode, until, nil, tw.shares[key])
-	tw.world.Send(tw.at(name), &actors.ShareChanged{Friend: other, Share: tw.shares[key], Rev: tw.revs})
+	tw.world.Send(tw.at(name), &protocol.ShareChanged{Friend: other, Share: tw.shares[key], Rev: tw.revs})
 	tw.wait(500 * time.Millisecond)
 }
 
@@ -172,7 +173,7 @@ func (tw *town) fades(name, friend presence.PublicID) {
 }
 
 func (tw *town) inspect(name presence.PublicID) user.Snapshot {
-	s, ok := tw.world.Ask(tw.at(name), func(a actors.Ask) actors.Message { return &actors.Inspect{Ask: a} }).(user.Snapshot)
+	s, ok := tw.world.Ask(tw.at(name), func(a actors.Ask) actors.Message { return &protocol.Inspect{Ask: a} }).(user.Snapshot)
 	require.True(tw.t, ok, "%s does not run", name)
 	return s
 }

@@ -1,7 +1,7 @@
 package user
 
 import (
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -78,7 +78,7 @@ func (t *turn) withdrawSilent() {
 
 // onNodesUnreachable withdraws the positions that came from these nodes. The friends stay in the
 // table, so the greetings after the link's return need no database.
-func (t *turn) onNodesUnreachable(m *actors.NodesUnreachable) {
+func (t *turn) onNodesUnreachable(m *protocol.NodesUnreachable) {
 	for i := range t.active { // dormant friends are never shown
 		if f := &t.active[i]; m.Nodes.Has(f.node) && t.mayShow(f) {
 			t.withdraw(f)

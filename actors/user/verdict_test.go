@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -32,7 +32,7 @@ func playCases(t *testing.T, cases map[string]placeCase) {
 		if c.other[1] != 0 {
 			w.list.Fences = append(w.list.Fences, model.Fence{ID: "other", At: geo.Offset(placeCentre, float64(c.other[0]), 0), Radius: c.other[1], Rev: 1})
 		}
-		w.Start(actors.User(1), &actors.Attach{Conn: 1, Device: "page"}) // keeps the session
+		w.Start(protocol.User(1), &protocol.Attach{Conn: 1, Device: "page"}) // keeps the session
 		w.play(c.input).RunFor(24 * time.Hour)
 		assert.Equal(t, c.want, strings.Join(w.events, ", "), name)
 	}
@@ -116,7 +116,7 @@ func TestPlaces_ThePlaceNextDoor(t *testing.T) {
 func TestPlaces_AnUndecidedFixRevealsNoEarlierCrossing(t *testing.T) {
 	for _, input := range [][2]string{{"0:900:10 300:0:10 310:5:10", "330:170:190"}, {"0:0:10 300:400:10:5", "330:130:190"}} {
 		w := newPlaceWorld().play(input[0])
-		w.Send(actors.User(1), &actors.ShareChanged{Share: model.Share{Mode: presence.Exact}, Rev: 5})
+		w.Send(protocol.User(1), &protocol.ShareChanged{Share: model.Share{Mode: presence.Exact}, Rev: 5})
 		w.play(input[1]).told()
 		require.Len(t, w.crossed, 1, input)
 		require.EqualValues(t, 1, w.crossed[0].Shares, input)

@@ -3,8 +3,8 @@ package user
 import (
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -17,7 +17,7 @@ func (t *turn) look(f *friend, refresh bool) {
 	case in && !f.has(near):
 		f.put(near, true)
 		f.put(unseen, true)
-		t.out.Count(actors.Entered, 1)
+		protocol.Count(t.out, protocol.Entered, 1)
 		t.publish(f, reason)
 		t.wakeBy(t.staleAt(&f.slot))
 		t.show(f)
@@ -71,7 +71,7 @@ func (t *turn) leave(f *friend, reason model.Reason) {
 	seen := !f.has(unseen)
 	f.put(near|unseen, false)
 	t.publish(f, reason)
-	t.out.Count(actors.GoneFor(reason), 1)
+	protocol.Count(t.out, protocol.GoneFor(reason), 1)
 	if seen && t.watched() {
 		c := t.changes()
 		c.Gone = append(c.Gone, model.Gone{User: f.slot.shown.User, Reason: reason})
@@ -131,18 +131,18 @@ func (t *turn) watched() bool {
 // changes is the change that this turn pushes.
 func (t *turn) changes() *model.Change {
 	t.changed = true
-	return t.out.Change()
+	return protocol.ChangeOf(t.out)
 }
 
 // flush pushes the turn's change to every connection.
 func (t *turn) flush() {
-	change := t.out.Change()
+	change := protocol.ChangeOf(t.out)
 	if !t.changed || len(change.Near)+len(change.Gone) == 0 {
 		return
 	}
 	for i := range t.devices() {
 		if conn := t.devices()[i].Conn; conn != 0 {
-			t.out.Push(conn, change)
+			protocol.Push(t.out, conn, change)
 		}
 	}
 	t.changed = false
@@ -153,7 +153,7 @@ func (t *turn) pushFull(conn model.ConnID) {
 	full := &model.Change{Full: true, Near: t.nearby()}
 	for i := range t.devices() {
 		if c := t.devices()[i].Conn; c != 0 && (conn == 0 || c == conn) {
-			t.out.Push(c, full)
+			protocol.Push(t.out, c, full)
 		}
 	}
 	t.allSeen()
@@ -161,7 +161,7 @@ func (t *turn) pushFull(conn model.ConnID) {
 
 // onSetView serves a connection that changes between foreground and background. The gateway
 // drops what is pushed to one in the background.
-func (t *turn) onSetView(m *actors.SetView) {
+func (t *turn) onSetView(m *protocol.SetView) {
 	if t.closed(m.Conn) {
 		return
 	}
@@ -174,7 +174,7 @@ func (t *turn) onSetView(m *actors.SetView) {
 	}
 	for _, in := range slices.Clone(t.rooms()) {
 		if !in.left {
-			t.onJoin(&actors.Join{Stay: in.stay, Conn: m.Conn})
+			t.onJoin(&protocol.Join{Stay: in.stay, Conn: m.Conn})
 		}
 	}
 }
@@ -216,8 +216,8 @@ func (s *State) inRange() (n int) {
 
 // viewState is the wait for the first view of a session.
 type viewState struct {
-	settleBy presence.Millis    // when the first view goes out at the latest; 0 = not settling
-	resumed  *actors.Checkpoint // while settling; nil = the session is new
+	settleBy presence.Millis      // when the first view goes out at the latest; 0 = not settling
+	resumed  *protocol.Checkpoint // while settling; nil = the session is new
 }
 
 func (v *viewState) empty() bool { return v.settleBy == 0 && v.resumed == nil }

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/domain/visibility"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -23,7 +23,7 @@ type liftingTown struct {
 
 func (tw *liftingTown) millis() presence.Millis { return presence.Millis(tw.world.Now.UnixMilli()) }
 
-func (tw *liftingTown) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
+func (tw *liftingTown) LoadFriends(id presence.UserID) *protocol.FriendsLoaded {
 	m := tw.town.LoadFriends(id)
 	m.Lifts = tw.lifts[id]
 	return m
@@ -31,7 +31,7 @@ func (tw *liftingTown) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
 
 func (tw *liftingTown) lift(id presence.UserID, l model.Lift) {
 	tw.lifts[id] = append(tw.lifts[id], l)
-	tw.world.Send(actors.User(id), &actors.Lifted{Lift: l})
+	tw.world.Send(protocol.User(id), &protocol.Lifted{Lift: l})
 }
 
 func (tw *liftingTown) replaceShare(id, friend presence.UserID, is model.Share) {
@@ -45,7 +45,7 @@ func (tw *liftingTown) replaceShare(id, friend presence.UserID, is model.Share) 
 	}
 	tw.revs++
 	tw.shares[key] = is
-	tw.world.Send(actors.User(id), &actors.ShareChanged{Friend: friend, Share: is, Rev: tw.revs})
+	tw.world.Send(protocol.User(id), &protocol.ShareChanged{Friend: friend, Share: is, Rev: tw.revs})
 }
 
 // change draws one event for two users. A timed share ends after an odd number of minutes.

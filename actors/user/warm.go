@@ -2,6 +2,7 @@ package user
 
 import (
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/sys/prefetch"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -16,14 +17,14 @@ const toldBytes = 320
 // of several users. Each stage reads only what an earlier one has prefetched.
 func (s *State) Warm(stage int, m actors.Message) uint64 {
 	switch m := m.(type) {
-	case *actors.Told:
+	case *protocol.Told:
 		if s.warmTold(stage, m); stage == 1 && len(s.active) <= len(s.firstFriends) {
 			return 0
 		}
 		return 1
-	case *actors.Report:
+	case *protocol.Report:
 		s.warmReport(stage, m)
-	case *actors.Hello:
+	case *protocol.Hello:
 		if stage == 1 {
 			prefetch.Slice(s.active[:min(len(s.active), warmFriends)])
 			prefetch.Slice(s.dormant.all()[:min(s.dormant.len(), warmFriends)])
@@ -35,7 +36,7 @@ func (s *State) Warm(stage int, m actors.Message) uint64 {
 	return 1
 }
 
-func (s *State) warmTold(stage int, m *actors.Told) {
+func (s *State) warmTold(stage int, m *protocol.Told) {
 	switch {
 	case stage == 0:
 		prefetch.From(s, toldBytes)
@@ -72,7 +73,7 @@ func (s *State) warmSearch(id presence.UserID, steps int) {
 	}
 }
 
-func (s *State) warmReport(stage int, m *actors.Report) {
+func (s *State) warmReport(stage int, m *protocol.Report) {
 	if stage == 0 {
 		prefetch.Value(m)
 		return

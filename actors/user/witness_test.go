@@ -8,10 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/testkit/worldtest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -19,12 +20,12 @@ const childID, parentID presence.UserID = 1, 2
 
 // schoolWorld has a parent who is online, and a child who was last seen at school with a good battery.
 type schoolWorld struct {
-	*actorstest.World
+	*worldtest.World
 	told map[model.AlertKind][]presence.UserID // the friends in range of each alert
 }
 
 func newSchoolWorld(seed uint64, cached bool) *schoolWorld {
-	w := &schoolWorld{World: actorstest.NewWorld(seed, time.UnixMilli(int64(placesStart))), told: map[model.AlertKind][]presence.UserID{}}
+	w := &schoolWorld{World: worldtest.NewWorld(seed, time.UnixMilli(int64(placesStart))), told: map[model.AlertKind][]presence.UserID{}}
 	cfg := user.Default()
 	cfg.Cached = cached
 	w.Loader = w
@@ -39,12 +40,12 @@ func newSchoolWorld(seed uint64, cached bool) *schoolWorld {
 	return w
 }
 
-func (w *schoolWorld) LoadFriend(_, friend presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend, Rev: 1}, Friends: true}
+func (w *schoolWorld) LoadFriend(_, friend presence.UserID) *protocol.FriendLoaded {
+	return &protocol.FriendLoaded{Friendship: model.Friendship{Friend: friend, Rev: 1}, Friends: true}
 }
 
-func (w *schoolWorld) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
-	loaded := &actors.FriendsLoaded{Self: "parent", AsOf: 2, Lead: &model.Lead{}, Friends: []model.Friendship{{Friend: childID, Public: "child", Rev: 1}}}
+func (w *schoolWorld) LoadFriends(id presence.UserID) *protocol.FriendsLoaded {
+	loaded := &protocol.FriendsLoaded{Self: "parent", AsOf: 2, Lead: &model.Lead{}, Friends: []model.Friendship{{Friend: childID, Public: "child", Rev: 1}}}
 	if id == childID {
 		school := model.Fence{ID: "school", At: placeCentre, Radius: 150, Rev: 2, Side: model.Inside, TS: placesStart}
 		loaded.Self, loaded.Friends = "child", []model.Friendship{{Friend: parentID, Public: "parent", Rev: 1}}
@@ -57,7 +58,7 @@ func (w *schoolWorld) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
 func (w *schoolWorld) report(id presence.UserID, north float64) {
 	now := presence.Millis(w.Now.UnixMilli())
 	fix := model.Fix{At: geo.Offset(placeCentre, north, 0), Seq: 1, TS: now, Sent: now, Accuracy: presence.Unset(), Speed: presence.Unset(), Battery: 0.05, Mock: true}
-	w.Start(actors.User(id), user.NewReport(&model.Batch{Device: "phone", Fixes: []model.Fix{fix}, Received: presence.Micros(w.Now.UnixMicro())}))
+	w.Start(protocol.User(id), user.NewReport(&model.Batch{Device: "phone", Fixes: []model.Fix{fix}, Received: presence.Micros(w.Now.UnixMicro())}))
 }
 
 func TestAlerts_ASlowLoginTellsTheFriendsInRange(t *testing.T) {
@@ -75,7 +76,7 @@ func TestAlerts_ASlowLoginTellsTheFriendsInRange(t *testing.T) {
 
 func TestAlerts_ASilentFriendDelaysThemOnlyBriefly(t *testing.T) {
 	w := newSchoolWorld(1, true)
-	w.Freeze(actors.User(parentID))
+	w.Freeze(protocol.User(parentID))
 	w.report(childID, 400)
 	w.RunFor(4 * time.Second)
 	assert.Contains(t, w.told, model.PlaceAlert)

@@ -14,8 +14,10 @@ import (
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/revtest"
+	"github.com/kith-nearby/kith/internal/testkit/worldtest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -43,7 +45,7 @@ func worlds(t *testing.T) (first, count uint64) {
 // the way nobody is told more than they may know (U1 to U5, U9 to U12).
 func TestU1_ViewsEqualTheTwinsInRandomWorlds(t *testing.T) {
 	first, count := worlds(t)
-	var sum [actors.Counters]uint64
+	var sum [protocol.Counters]uint64
 	for seed := first; seed < first+count; seed++ {
 		s := newScene(seed)
 		s.world.Tracing = count == 1
@@ -58,9 +60,9 @@ func TestU1_ViewsEqualTheTwinsInRandomWorlds(t *testing.T) {
 		}
 	}
 	t.Logf("%d worlds: entered %d, owed %d, avoided %d, held %d, late told %d",
-		count, sum[actors.Entered], sum[actors.Owed], sum[actors.Avoided], sum[actors.FixHeld], sum[actors.ToldLate])
+		count, sum[protocol.Entered], sum[protocol.Owed], sum[protocol.Avoided], sum[protocol.FixHeld], sum[protocol.ToldLate])
 	if count >= 100 {
-		for _, c := range []actors.Counter{actors.Entered, actors.Owed, actors.Avoided, actors.FixHeld, actors.FixLate, actors.FixCoarse, actors.ToldLate, actors.GoneFor(model.Away), actors.GoneFor(model.Silent), actors.GoneFor(model.Left), actors.GoneFor(model.Hidden), actors.GoneFor(model.Unfriended)} {
+		for _, c := range []protocol.Counter{protocol.Entered, protocol.Owed, protocol.Avoided, protocol.FixHeld, protocol.FixLate, protocol.FixCoarse, protocol.ToldLate, protocol.GoneFor(model.Away), protocol.GoneFor(model.Silent), protocol.GoneFor(model.Left), protocol.GoneFor(model.Hidden), protocol.GoneFor(model.Unfriended)} {
 			require.NotZero(t, sum[c], "counter %d: the worlds are too tame to prove anything", c)
 		}
 	}
@@ -69,7 +71,7 @@ func TestU1_ViewsEqualTheTwinsInRandomWorlds(t *testing.T) {
 // scene is one random world with its twin.
 type scene struct {
 	twin
-	world   *actorstest.World
+	world   *worldtest.World
 	rng     *rand.Rand
 	age     *revtest.Age
 	clients map[model.ConnID]*client
@@ -91,7 +93,7 @@ type scene struct {
 
 func newScene(seed uint64) *scene {
 	start := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
-	w := actorstest.NewWorld(seed, start)
+	w := worldtest.NewWorld(seed, start)
 	s := &scene{
 		world: w, rng: w.Rand, clients: map[model.ConnID]*client{}, cores: map[presence.UserID]*user.State{}, quiet: true,
 		fading: map[[2]presence.UserID]presence.Millis{}, published: newPublished(),
@@ -236,14 +238,14 @@ func (s *scene) compare() {
 		}
 	}
 	for _, viewer := range s.people {
-		if viewer.running != s.world.Running(actors.User(viewer.id)) {
+		if viewer.running != s.world.Running(protocol.User(viewer.id)) {
 			s.fail("%s: running is %t, not %t", viewer.public, !viewer.running, viewer.running)
 			return
 		}
 		if !viewer.running {
 			continue
 		}
-		snapshot := s.world.Ask(actors.User(viewer.id), func(a actors.Ask) actors.Message { return &actors.Inspect{Ask: a} }).(user.Snapshot)
+		snapshot := s.world.Ask(protocol.User(viewer.id), func(a actors.Ask) actors.Message { return &protocol.Inspect{Ask: a} }).(user.Snapshot)
 		view := map[presence.PublicID]bool{}
 		for _, n := range snapshot.Near {
 			view[n.Position.User] = true
@@ -315,31 +317,31 @@ func (s *scene) watch(from actors.Address, e *actors.Effect) {
 	s.watchEntry(s.people[from.ID-1], e)
 	s.watchPublished(presence.UserID(from.ID), e)
 	switch e.Kind {
-	case actors.Uncache:
+	case protocol.UncacheEffect:
 		s.leftOver = s.leftOver || s.cache.Away
-	case actors.Welcome:
-		s.clients[e.Conn].welcome = true
-	case actors.Push:
-		s.clients[e.Conn].push(e.Change)
-	case actors.Close:
-		c := s.clients[e.Conn]
+	case protocol.WelcomeEffect:
+		s.clients[protocol.ArgsOf(e).Conn].welcome = true
+	case protocol.PushEffect:
+		s.clients[protocol.ArgsOf(e).Conn].push(protocol.ArgsOf(e).Change)
+	case protocol.CloseEffect:
+		c := s.clients[protocol.ArgsOf(e).Conn]
 		for device, other := range c.owner.conns {
 			if other == c {
 				delete(c.owner.conns, device)
 			}
 		}
 	case actors.Send:
-		told, _ := e.Message.(*actors.Told)
-		if hello, ok := e.Message.(*actors.Hello); ok {
+		told, _ := e.Message.(*protocol.Told)
+		if hello, ok := e.Message.(*protocol.Hello); ok {
 			told = hello.Told
 		}
-		if told != nil && told.Kind == actors.AtPosition {
+		if told != nil && told.Kind == protocol.AtPosition {
 			s.watchTold(s.people[from.ID-1], s.people[e.To.ID-1], told)
 		}
 	}
 }
 
-func (s *scene) watchTold(from, to *person, told *actors.Told) {
+func (s *scene) watchTold(from, to *person, told *protocol.Told) {
 	onGrid := told.At == presence.AreaGrid.Snap(told.At) && told.Position.At == presence.AreaGrid.Snap(told.Position.At)
 	coarse := s.cfg.Far && told.Position.Coarse() && int(told.Position.Accuracy)%1000 == 0
 	if told.Position.Precision == presence.Area && (!onGrid || presence.IsSet(told.Position.Speed) || presence.IsSet(told.Position.Heading) || presence.IsSet(told.Position.Accuracy) && !coarse) {
@@ -361,13 +363,13 @@ func (s *scene) watchTold(from, to *person, told *actors.Told) {
 // loader reads the twin's friendships.
 type loader struct{ s *scene }
 
-func (l loader) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
+func (l loader) LoadFriends(id presence.UserID) *protocol.FriendsLoaded {
 	if l.s.rng.IntN(20) == 0 && l.s.world.Faults.Delay > 0 {
 		l.s.people[id-1].failedLoads++
-		return &actors.FriendsLoaded{Err: fmt.Errorf("the database is away")}
+		return &protocol.FriendsLoaded{Err: fmt.Errorf("the database is away")}
 	}
 	me := l.s.people[id-1]
-	m := &actors.FriendsLoaded{Self: me.public, All: me.all, AllRev: me.allRev, AsOf: l.s.rev}
+	m := &protocol.FriendsLoaded{Self: me.public, All: me.all, AllRev: me.allRev, AsOf: l.s.rev}
 	for _, p := range l.s.people {
 		if f, friends := l.row(id, p.id); friends {
 			m.Friends = append(m.Friends, f)
@@ -376,9 +378,9 @@ func (l loader) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
 	return m
 }
 
-func (l loader) LoadFriend(id, friend presence.UserID) *actors.FriendLoaded {
+func (l loader) LoadFriend(id, friend presence.UserID) *protocol.FriendLoaded {
 	f, friends := l.row(id, friend)
-	m := &actors.FriendLoaded{Friendship: f, Friends: friends}
+	m := &protocol.FriendLoaded{Friendship: f, Friends: friends}
 	if l.s.rng.IntN(20) == 0 && l.s.world.Faults.Delay > 0 {
 		m.Err = fmt.Errorf("the database is away")
 	}

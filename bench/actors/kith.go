@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/courier"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
@@ -150,7 +151,7 @@ func newKith(sharded bool, workload string) *kith {
 	}
 	link := courier.Default()
 	link.Types, link.Log = map[string]any{"ball": &ball{}}, k.log
-	k.courier = must(courier.Open(link, func(d actors.Delivery) { k.Deliver(d) }, nil))
+	k.courier = must(courier.Open(link, func(d transit.Delivery) { k.Deliver(d) }, nil))
 	services := new(host.Services)
 	host.HandleCast(services, func(sum finished) { k.done <- int(sum) })
 	specs := []host.Spec{

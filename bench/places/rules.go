@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/testkit/worldtest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -74,18 +75,18 @@ func (t timer) events(fences []model.Fence, reports []report) (all []event) {
 
 // account is what a store keeps of the one user of a world.
 type account struct {
-	*actorstest.World
+	*worldtest.World
 	fences  []model.Fence
 	lead    model.Lead
 	history map[model.DeviceID][]model.Fix
 	events  []event
 }
 
-func (a *account) LoadFriend(_, _ presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{}
+func (a *account) LoadFriend(_, _ presence.UserID) *protocol.FriendLoaded {
+	return &protocol.FriendLoaded{}
 }
 
-func (a *account) LoadFriends(presence.UserID) *actors.FriendsLoaded {
+func (a *account) LoadFriends(presence.UserID) *protocol.FriendsLoaded {
 	lead := &model.Lead{Devices: slices.Clone(a.lead.Devices), Horizon: a.lead.Horizon}
 	for i := range lead.Devices {
 		d := &lead.Devices[i]
@@ -101,7 +102,7 @@ func (a *account) LoadFriends(presence.UserID) *actors.FriendsLoaded {
 			}
 		}
 	}
-	return &actors.FriendsLoaded{Self: "clara", Lead: lead, Watchlist: &model.Watchlist{Rev: 1, Fences: a.fences}}
+	return &protocol.FriendsLoaded{Self: "clara", Lead: lead, Watchlist: &model.Watchlist{Rev: 1, Fences: a.fences}}
 }
 
 func (a *account) watch(from actors.Address, e *actors.Effect) {
@@ -131,8 +132,8 @@ func (a *account) watch(from actors.Address, e *actors.Effect) {
 
 // kith runs the user's actor with default settings. Its sessions end and begin as they do on a node.
 func kith(fences []model.Fence, reports []report) []event {
-	cfg, to := user.Default(), actors.User(1)
-	a := &account{World: actorstest.NewWorld(1, time.UnixMilli(int64(reports[0].at))), fences: fences, history: map[model.DeviceID][]model.Fix{}}
+	cfg, to := user.Default(), protocol.User(1)
+	a := &account{World: worldtest.NewWorld(1, time.UnixMilli(int64(reports[0].at))), fences: fences, history: map[model.DeviceID][]model.Fix{}}
 	a.Loader, a.Watch = a, a.watch
 	a.Factory = func(_ actors.Address, now time.Time) actors.Core {
 		return user.New(&cfg, 1, model.Session(now.UnixMicro()))
@@ -142,14 +143,14 @@ func kith(fences []model.Fence, reports []report) []event {
 		a.RunFor(time.UnixMilli(int64(r.at)).Sub(a.Now))
 		if r.socket && conns[r.Device] == 0 {
 			conns[r.Device] = model.ConnID(i + 1)
-			a.Start(to, &actors.Attach{Conn: conns[r.Device], Device: r.Device})
+			a.Start(to, &protocol.Attach{Conn: conns[r.Device], Device: r.Device})
 		}
 		switch r.Conn, r.Received = conns[r.Device], presence.Micros(r.at)*1000; {
 		case r.hangUp:
-			a.Send(to, &actors.Detach{Conn: r.Conn})
+			a.Send(to, &protocol.Detach{Conn: r.Conn})
 			delete(conns, r.Device)
 		case len(r.Fixes) == 0:
-			a.Send(to, &actors.Rest{Device: r.Device, Conn: r.Conn})
+			a.Send(to, &protocol.Rest{Device: r.Device, Conn: r.Conn})
 		default:
 			a.Start(to, user.NewReport(&r.Batch))
 			if r.Rests == 0 {

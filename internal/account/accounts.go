@@ -12,6 +12,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
@@ -48,7 +49,7 @@ type Accounts struct {
 	// Committed is set if the change log is followed and passed to Replay. It then gets the messages
 	// for each change in place of Tell and TellRooms, and returns once the log is applied on this node.
 	// Without it, a running actor learns of the end of a block or of a restriction in a room only when it reads the user again.
-	Committed func(ctx context.Context, c *store.Change, messages []actors.Delivery) error
+	Committed func(ctx context.Context, c *store.Change, messages []transit.Delivery) error
 
 	requests lately   // friend requests of the last minute
 	replayed lately   // the same, of the change log

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
@@ -62,21 +63,21 @@ func newRig(t *testing.T, users ...presence.PublicID) *accountsRig {
 
 func (r *accountsRig) tell(to actors.Address, m actors.Message) {
 	line := string(r.names[presence.UserID(to.ID)]) + ": "
-	if n, ok := m.(*actors.Noticed); ok && n.Notice.Kind == model.Changed {
+	if n, ok := m.(*protocol.Noticed); ok && n.Notice.Kind == model.Changed {
 		r.mineOf(r.names[presence.UserID(to.ID)]).apply(n.Notice.Me)
 		return
 	}
 	switch m := m.(type) {
-	case *actors.Estranged: // has a test of its own
+	case *protocol.Estranged: // has a test of its own
 		return
-	case *actors.FriendChanged:
+	case *protocol.FriendChanged:
 		line += fmt.Sprintf("friends=%t with %s", m.Friends, r.names[m.Friendship.Friend])
 		if !m.Friends {
 			line += " " + m.Reason.String()
 		}
-	case *actors.Noticed:
+	case *protocol.Noticed:
 		line += fmt.Sprintf("notice %d of %s", m.Notice.Kind, m.Notice.User)
-	case *actors.ShareChanged:
+	case *protocol.ShareChanged:
 		line += fmt.Sprintf("share %v with %q", m.Share.Mode, r.names[m.Friend])
 	default:
 		line += fmt.Sprintf("%T", m)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
@@ -16,12 +18,12 @@ func (a *Accounts) publish(ctx context.Context, c *store.Change) error {
 	return a.deliver(ctx, c, a.messages(c, &a.requests))
 }
 
-func (a *Accounts) deliver(ctx context.Context, c *store.Change, messages []actors.Delivery) error {
+func (a *Accounts) deliver(ctx context.Context, c *store.Change, messages []transit.Delivery) error {
 	if a.Committed != nil {
 		return GatewayError(a.Committed(ctx, c, messages))
 	}
 	for _, d := range messages {
-		if d.To == actors.AllRooms {
+		if d.To == protocol.AllRooms {
 			a.TellRooms(d.Message)
 		} else {
 			a.Tell(d.To, d.Message)
@@ -32,7 +34,7 @@ func (a *Accounts) deliver(ctx context.Context, c *store.Change, messages []acto
 
 // Replay returns the messages for a change that was read from the change log. Call it once
 // per change, in order.
-func (a *Accounts) Replay(c *store.Change) []actors.Delivery { return a.messages(c, &a.replayed) }
+func (a *Accounts) Replay(c *store.Change) []transit.Delivery { return a.messages(c, &a.replayed) }
 
 // ordered keeps the messages about two users in the order of the writes, until unlock. The
 // change log does that by itself.
@@ -56,7 +58,7 @@ func (a *Accounts) messages(c *store.Change, requests *lately) (all announcement
 	case c.Erasure != nil:
 		all.erasure(c.Erasure)
 	case c.Lockout != nil: // an actor that is changing homes must read the user again
-		all.user(c.Lockout.User, &actors.Resync{})
+		all.user(c.Lockout.User, &protocol.Resync{})
 	case c.SignedIn != 0:
 		all.user(c.SignedIn, meChanged(&model.Me{SignedIn: true}))
 	case c.Introduced != 0:
@@ -64,47 +66,47 @@ func (a *Accounts) messages(c *store.Change, requests *lately) (all announcement
 	case c.Greeted != nil:
 		all.user(c.Greeted.User, meChanged(&model.Me{Greetings: []string{c.Greeted.ID}}))
 	case c.MatchEnded != nil: // the friend's actor needs the revision with which the friendship has begun anew
-		all.user(c.MatchEnded.Friend, &actors.Withdrawn{User: c.MatchEnded.User})
-		all.user(c.MatchEnded.Friend, &actors.Resync{})
-		all.user(c.MatchEnded.User, &actors.Withdrawn{User: c.MatchEnded.User, Viewer: c.MatchEnded.Friend})
+		all.user(c.MatchEnded.Friend, &protocol.Withdrawn{User: c.MatchEnded.User})
+		all.user(c.MatchEnded.Friend, &protocol.Resync{})
+		all.user(c.MatchEnded.User, &protocol.Withdrawn{User: c.MatchEnded.User, Viewer: c.MatchEnded.Friend})
 	case c.Imported != nil:
 		all.imported(c.Imported)
 	case c.Blockers != nil:
 		for _, blocker := range c.Blockers {
-			all.user(blocker, &actors.Estranged{})
+			all.user(blocker, &protocol.Estranged{})
 		}
 	case c.StrangersOff != 0: // SeeStrangers could overtake a later one that turns them on
-		all.user(c.StrangersOff, &actors.Resync{})
+		all.user(c.StrangersOff, &protocol.Resync{})
 	case c.Room != nil:
-		all.room(c.Room.Key, &actors.RoomChanged{Room: c.Room})
+		all.room(c.Room.Key, &protocol.RoomChanged{Room: c.Room})
 	case c.RoomClosed != 0:
-		all.room(c.RoomClosed, &actors.CloseRoom{})
+		all.room(c.RoomClosed, &protocol.CloseRoom{})
 	case c.Enrolled != 0:
-		all.user(c.Enrolled, &actors.StaysChanged{})
+		all.user(c.Enrolled, &protocol.StaysChanged{})
 	case c.Linked != nil:
-		all.user(c.Linked.User, &actors.Join{Stay: *c.Linked})
+		all.user(c.Linked.User, &protocol.Join{Stay: *c.Linked})
 	case c.Departure != nil:
 		conn, _ := a.quitting.Load(c.Departure.User)
 		asker, _ := conn.(model.ConnID)
 		all.departure(c.Departure, asker)
 	case c.Banned != nil:
-		all.room(c.Banned.Room, &actors.Forget{User: c.Banned.User, Kicked: true})
+		all.room(c.Banned.Room, &protocol.Forget{User: c.Banned.User, Kicked: true})
 	case c.Hiding != nil:
-		all.user(c.Hiding.User, &actors.HideIn{Room: c.Hiding.Room, Hidden: c.Hiding.Hidden})
+		all.user(c.Hiding.User, &protocol.HideIn{Room: c.Hiding.Room, Hidden: c.Hiding.Hidden})
 	case c.Lifted != nil:
-		all.user(c.Lifted.User, &actors.Lifted{Lift: c.Lifted.Lift})
+		all.user(c.Lifted.User, &protocol.Lifted{Lift: c.Lifted.Lift})
 	case c.Withdrawal != nil:
-		withdrawn := &actors.Withdrawn{User: c.Withdrawal.User, Rev: c.Withdrawal.Rev}
+		withdrawn := &protocol.Withdrawn{User: c.Withdrawal.User, Rev: c.Withdrawal.Rev}
 		all.user(withdrawn.User, withdrawn)
 		for _, room := range c.Withdrawal.Rooms {
 			all.room(room, withdrawn)
 		}
 	case c.Watchlist != 0:
-		all.user(c.Watchlist, &actors.WatchlistChanged{})
+		all.user(c.Watchlist, &protocol.WatchlistChanged{})
 	case c.Offers != 0:
-		all.user(c.Offers, &actors.Noticed{Notice: model.Notice{Kind: model.Offered}})
+		all.user(c.Offers, &protocol.Noticed{Notice: model.Notice{Kind: model.Offered}})
 	case c.Alerted != nil:
-		noticed := &actors.Noticed{Notice: model.Notice{Kind: model.Alerted, User: c.Alerted.Alert.User, Alert: &c.Alerted.Alert}}
+		noticed := &protocol.Noticed{Notice: model.Notice{Kind: model.Alerted, User: c.Alerted.Alert.User, Alert: &c.Alerted.Alert}}
 		for _, viewer := range c.Alerted.To {
 			all.user(viewer, noticed)
 		}
@@ -113,19 +115,19 @@ func (a *Accounts) messages(c *store.Change, requests *lately) (all announcement
 }
 
 // announcement collects the messages for one change.
-type announcement []actors.Delivery
+type announcement []transit.Delivery
 
 func (all *announcement) user(id presence.UserID, m actors.Message) {
-	*all = append(*all, actors.Delivery{To: actors.User(id), Message: m})
+	*all = append(*all, transit.Delivery{To: protocol.User(id), Message: m})
 }
 
 func (all *announcement) room(key model.RoomKey, m actors.Message) {
-	*all = append(*all, actors.Delivery{To: actors.Room(key), Message: m})
+	*all = append(*all, transit.Delivery{To: protocol.Room(key), Message: m})
 }
 
 // meChanged tells all devices of a user what changed in the user's own settings and lists.
 func meChanged(me *model.Me) actors.Message {
-	return &actors.Noticed{Notice: model.Notice{Kind: model.Changed, Me: me}}
+	return &protocol.Noticed{Notice: model.Notice{Kind: model.Changed, Me: me}}
 }
 
 // relation tells a user's devices that another user moved from the list was to that of a row,
@@ -161,8 +163,8 @@ func (all *announcement) pair(c *store.PairChange) {
 	}
 	block := c.Op == store.Block || c.Op == store.Shun
 	if block || c.Op == store.Unblock {
-		all.user(y.ID, &actors.Estranged{})
-		all.user(x.ID, &actors.Estranged{Mine: true})
+		all.user(y.ID, &protocol.Estranged{})
+		all.user(x.ID, &protocol.Estranged{Mine: true})
 	}
 	if !out.Became && !out.Ended {
 		return
@@ -172,8 +174,8 @@ func (all *announcement) pair(c *store.PairChange) {
 	if block {
 		seen = model.Left
 	}
-	all.user(y.ID, &actors.FriendChanged{Friendship: out.B, Friends: out.Became, Reason: seen})
-	all.user(x.ID, &actors.FriendChanged{Friendship: out.A, Friends: out.Became, Reason: model.Unfriended})
+	all.user(y.ID, &protocol.FriendChanged{Friendship: out.B, Friends: out.Became, Reason: seen})
+	all.user(x.ID, &protocol.FriendChanged{Friendship: out.A, Friends: out.Became, Reason: model.Unfriended})
 }
 
 // lacksGreetingID reports whether c is a new greeting through release 0.11, which names only its
@@ -202,7 +204,7 @@ func (all *announcement) notice(c *store.PairChange, requests *lately, now time.
 	default:
 		return
 	}
-	all.user(c.B.ID, &actors.Noticed{Notice: n})
+	all.user(c.B.ID, &protocol.Noticed{Notice: n})
 }
 
 func (all *announcement) share(c *store.ShareChange) {
@@ -210,26 +212,26 @@ func (all *announcement) share(c *store.ShareChange) {
 	if c.Friend.ID != 0 {
 		me = &model.Me{Rows: []model.Row{{User: c.Friend.Public, List: model.Friends, Share: c.Share}}}
 	}
-	all.user(c.User, &actors.ShareChanged{Friend: c.Friend.ID, Share: c.Share, Rev: c.Rev})
+	all.user(c.User, &protocol.ShareChanged{Friend: c.Friend.ID, Share: c.Share, Rev: c.Rev})
 	all.user(c.User, meChanged(me))
 }
 
 func (all *announcement) card(c *store.CardChange) {
 	u := &c.Shown.User
 	all.user(u.ID, meChanged(&model.Me{Card: c.Change}))
-	renamed := &actors.Noticed{Notice: model.Notice{Kind: model.Renamed, User: u.Public}}
+	renamed := &protocol.Noticed{Notice: model.Notice{Kind: model.Renamed, User: u.Public}}
 	for _, viewer := range c.Shown.Viewers {
 		all.user(viewer, renamed)
 	}
 	for _, stay := range c.Shown.Stays {
-		all.user(u.ID, &actors.Join{Stay: stay})
+		all.user(u.ID, &protocol.Join{Stay: stay})
 	}
 }
 
 func (all *announcement) erasure(c *store.Erasure) {
 	u, e := c.User, &c.Erased
-	all.user(u.ID, &actors.Erased{})
-	ended := &actors.FriendChanged{
+	all.user(u.ID, &protocol.Erased{})
+	ended := &protocol.FriendChanged{
 		Friendship: model.Friendship{Friend: u.ID, Public: u.Public, Mine: model.Share{Mode: presence.None}, Rev: e.Rev},
 		Reason:     model.Left,
 	}
@@ -237,12 +239,12 @@ func (all *announcement) erasure(c *store.Erasure) {
 		all.user(friend, ended)
 		all.relation(friend, model.Friends, model.Row{User: u.Public}, "")
 	}
-	*all = append(*all, actors.Delivery{To: actors.AllRooms, Message: &actors.Forget{User: u.Public}})
+	*all = append(*all, transit.Delivery{To: protocol.AllRooms, Message: &protocol.Forget{User: u.Public}})
 	for i := range e.Rooms {
 		if room := &e.Rooms[i]; room.Owner == 0 {
-			all.room(room.Key, &actors.CloseRoom{})
+			all.room(room.Key, &protocol.CloseRoom{})
 		} else {
-			all.room(room.Key, &actors.RoomChanged{Room: room})
+			all.room(room.Key, &protocol.RoomChanged{Room: room})
 		}
 	}
 	for _, other := range e.Others {
@@ -260,7 +262,7 @@ func (all *announcement) imported(pairs []store.ImportedPair) {
 				me = &model.Me{}
 				changed[u.ID] = me
 				all.user(u.ID, meChanged(me))
-				all.user(u.ID, &actors.Resync{})
+				all.user(u.ID, &protocol.Resync{})
 			}
 			me.Rows = append(me.Rows, model.Row{User: pair[1-i].Public, List: model.Friends})
 		}
@@ -270,11 +272,11 @@ func (all *announcement) imported(pairs []store.ImportedPair) {
 // departure takes a user out of a room. asker is the connection that asked to leave, or 0.
 func (all *announcement) departure(c *store.Departure, asker model.ConnID) {
 	if !c.Kicked {
-		all.user(c.User, &actors.Quit{Room: c.Room, Why: presence.WhyLeft, Visit: c.Visit, Conn: asker})
-		all.room(c.Room, &actors.Withdrawn{User: c.User}) // an offline user has no actor to say so
+		all.user(c.User, &protocol.Quit{Room: c.Room, Why: presence.WhyLeft, Visit: c.Visit, Conn: asker})
+		all.room(c.Room, &protocol.Withdrawn{User: c.User}) // an offline user has no actor to say so
 		return
 	}
-	all.user(c.User, &actors.Quit{Room: c.Room, Why: presence.WhyKicked, Visit: c.Visit})
+	all.user(c.User, &protocol.Quit{Room: c.Room, Why: presence.WhyKicked, Visit: c.Visit})
 	// The room must stop showing positions even if the user's node is unreachable.
-	all.room(c.Room, &actors.Part{Room: c.Room, User: c.User, Why: presence.WhyKicked, Visit: c.Visit})
+	all.room(c.Room, &protocol.Part{Room: c.Room, User: c.User, Why: presence.WhyKicked, Visit: c.Visit})
 }

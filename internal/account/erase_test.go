@@ -35,7 +35,7 @@ func TestAccounts_Erase(t *testing.T) {
 	require.Equal(t, r.ids["alice"], ids[0])
 	r.tellings()
 	require.NoError(t, r.Erase(t.Context(), r.ids["alice"]))
-	require.Equal(t, []string{"alice: *actors.Erased", "bob: friends=false with alice offline", "eve: friends=false with alice offline"}, r.tellings())
+	require.Equal(t, []string{"alice: *protocol.Erased", "bob: friends=false with alice offline", "eve: friends=false with alice offline"}, r.tellings())
 	ids, err = r.Accounts.Names.Resolve(t.Context(), []presence.PublicID{"alice"})
 	require.NoError(t, err)
 	require.Zero(t, ids[0])
@@ -54,7 +54,7 @@ func TestAccounts_AnEraseThatIsCutHasHiddenTheUser(t *testing.T) {
 		c := &unfinished{Database: r.store, err: fault}
 		r.Accounts.Store = c
 		require.ErrorIs(t, r.Erase(t.Context(), r.ids["alice"]), ports.ErrUnavailable)
-		require.Equal(t, []string{"alice: *actors.Erased", "bob: friends=false with alice offline"}, r.tellings())
+		require.Equal(t, []string{"alice: *protocol.Erased", "bob: friends=false with alice offline"}, r.tellings())
 		_, err := r.GetUser(t.Context(), "alice")
 		require.ErrorIs(t, err, ports.ErrNotFound)
 		_, err = c.Friends(t.Context(), r.ids["alice"])

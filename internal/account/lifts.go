@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
@@ -35,7 +35,7 @@ func (a *Accounts) tellLift(ctx context.Context, user, friend presence.UserID, m
 		return err
 	}
 	if now := a.millis(); was.At(now) > mode {
-		a.Tell(actors.User(user), &actors.Lifted{Lift: model.Lift{Viewer: friend, Mode: was.At(now), At: now}})
+		a.Tell(protocol.User(user), &protocol.Lifted{Lift: model.Lift{Viewer: friend, Mode: was.At(now), At: now}})
 	}
 	return nil
 }

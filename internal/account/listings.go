@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
@@ -33,7 +33,7 @@ func (s Strangers) Around(ctx context.Context, user presence.UserID) (*model.Loo
 			return stored, nil
 		}
 		if polls == firstListPolls || !task.Pause(ctx, firstListPause) {
-			stored.Status, stored.Cause = model.StrangersUnavailable, actors.CauseTimeout
+			stored.Status, stored.Cause = model.StrangersUnavailable, protocol.CauseTimeout
 			return stored, nil
 		}
 	}

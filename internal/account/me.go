@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/domain/visibility"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
@@ -42,7 +42,7 @@ func (a *Accounts) Attached(ctx context.Context, user presence.UserID, told port
 		if err != nil || self == told {
 			return GatewayError(err)
 		}
-		a.Tell(actors.User(user), meChanged(&model.Me{Share: &self.Share, Card: model.CardChange{Name: &self.Card.Name, Color: &self.Card.Color}}))
+		a.Tell(protocol.User(user), meChanged(&model.Me{Share: &self.Share, Card: model.CardChange{Name: &self.Card.Name, Color: &self.Card.Color}}))
 		told = self
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
@@ -107,7 +108,7 @@ func (r *Rooms) create(ctx context.Context, by *caller, c *ports.RoomCall) (done
 	_, stay, err := r.Store.CreateRoom(ctx, n, now)
 	if err == nil {
 		_ = r.publish(ctx, &store.Change{Joined: by.user}) // the room exists either way
-		r.tellCaller(by.user, &actors.Join{Stay: stay, Conn: by.conn})
+		r.tellCaller(by.user, &protocol.Join{Stay: stay, Conn: by.conn})
 	}
 	return ports.RoomDone{Room: n.ID}, err
 }
@@ -162,7 +163,7 @@ func (r *Rooms) join(ctx context.Context, by *caller, c *ports.RoomCall) (done p
 	}
 	if err == nil {
 		r.changed(ctx, &room) // perhaps the user owns it now
-		r.tellCaller(by.user, &actors.Join{Stay: stay, Conn: by.conn})
+		r.tellCaller(by.user, &protocol.Join{Stay: stay, Conn: by.conn})
 	}
 	return ports.RoomDone{Room: room.ID}, err
 }
@@ -177,8 +178,8 @@ func (r *Rooms) leave(ctx context.Context, by *caller, c *ports.RoomCall) (done 
 		return done, err
 	}
 	// What the client is told after the answer is not about this room.
-	quit := actors.Quit{Room: room.Key, Why: presence.WhyLeft, Conn: by.conn}
-	if _, err := r.Ask(ctx, actors.User(by.user), func(ask actors.Ask) actors.Message {
+	quit := protocol.Quit{Room: room.Key, Why: presence.WhyLeft, Conn: by.conn}
+	if _, err := r.Ask(ctx, protocol.User(by.user), func(ask actors.Ask) actors.Message {
 		asked := quit
 		asked.Ask = ask
 		return &asked
@@ -194,10 +195,10 @@ func (r *Rooms) leave(ctx context.Context, by *caller, c *ports.RoomCall) (done 
 // tellCaller sends m to the actor that has the caller's connection.
 func (r *Rooms) tellCaller(user presence.UserID, m actors.Message) {
 	if r.TellHere == nil {
-		r.Tell(actors.User(user), m)
+		r.Tell(protocol.User(user), m)
 		return
 	}
-	r.TellHere(actors.User(user), m)
+	r.TellHere(protocol.User(user), m)
 }
 
 // changed tells the room's actor what the room is now. If that fails, the change log does it later.
@@ -217,31 +218,31 @@ func (r *Rooms) position(ctx context.Context, by *caller, c *ports.RoomCall) (do
 
 func (r *Rooms) send(ctx context.Context, by *caller, c *ports.RoomCall) (ports.RoomDone, error) {
 	return r.ask(ctx, by, func(ask actors.Ask) actors.Message {
-		return &actors.Say{Ask: ask, User: by.user, Room: c.Room, Text: c.Text, Data: c.Data, Key: c.Key}
+		return &protocol.Say{Ask: ask, User: by.user, Room: c.Room, Text: c.Text, Data: c.Data, Key: c.Key}
 	})
 }
 
 func (r *Rooms) signal(ctx context.Context, by *caller, c *ports.RoomCall) (ports.RoomDone, error) {
 	return r.ask(ctx, by, func(ask actors.Ask) actors.Message {
-		return &actors.Signal{Ask: ask, User: by.user, Room: c.Room, To: c.Peer, Data: c.Data}
+		return &protocol.Signal{Ask: ask, User: by.user, Room: c.Room, To: c.Peer, Data: c.Data}
 	})
 }
 
 // ask asks the room through the user's actor, which knows whether the user is in it.
 func (r *Rooms) ask(ctx context.Context, by *caller, question func(actors.Ask) actors.Message) (ports.RoomDone, error) {
-	ctx, cancel := context.WithTimeout(ctx, actors.RoomPatience) // the owner may have died
+	ctx, cancel := context.WithTimeout(ctx, protocol.RoomPatience) // the owner may have died
 	defer cancel()
-	got, err := r.Ask(ctx, actors.User(by.user), question)
+	got, err := r.Ask(ctx, protocol.User(by.user), question)
 	if err != nil {
 		return ports.RoomDone{}, fmt.Errorf("%w: %w", ports.ErrUnavailable, err)
 	}
-	answer, _ := got.(actors.RoomAnswer)
+	answer, _ := got.(protocol.RoomAnswer)
 	switch answer.Refusal {
-	case actors.NotThere:
+	case protocol.NotThere:
 		return ports.RoomDone{}, ports.ErrNotInRoom
-	case actors.TooOften:
+	case protocol.TooOften:
 		return ports.RoomDone{}, ports.ErrTooOften
-	case actors.NotNow:
+	case protocol.NotNow:
 		return ports.RoomDone{}, ports.ErrUnavailable
 	}
 	return ports.RoomDone{N: answer.N}, nil
@@ -336,7 +337,7 @@ func (r *Rooms) enter(ctx context.Context, user presence.UserID, conn model.Conn
 	all, err := stays(ctx, user, r.millis())
 	var full ports.FullRooms
 	for _, stay := range all {
-		r.tellCaller(user, &actors.Join{Stay: stay, Conn: conn, Full: stay.Visit == 0})
+		r.tellCaller(user, &protocol.Join{Stay: stay, Conn: conn, Full: stay.Visit == 0})
 		if stay.Visit == 0 {
 			full = append(full, stay.ID)
 		}
@@ -349,7 +350,7 @@ func (r *Rooms) enter(ctx context.Context, user presence.UserID, conn model.Conn
 
 // Peers returns the other people that a user sees in all rooms. It is called at the user's node.
 func (r *Rooms) Peers(ctx context.Context, user presence.UserID) ([]presence.RoomPeer, error) {
-	got, err := r.Ask(ctx, actors.User(user), func(ask actors.Ask) actors.Message { return &actors.SeePeers{Ask: ask} })
+	got, err := r.Ask(ctx, protocol.User(user), func(ask actors.Ask) actors.Message { return &protocol.SeePeers{Ask: ask} })
 	peers, _ := got.([]presence.RoomPeer)
 	return peers, err
 }

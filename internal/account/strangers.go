@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
@@ -93,5 +93,5 @@ func (s Strangers) begin(ctx context.Context, user presence.UserID, m model.Meet
 	if err != nil {
 		last = m
 	}
-	s.Tell(actors.User(user), &actors.SeeStrangers{Meeting: last})
+	s.Tell(protocol.User(user), &protocol.SeeStrangers{Meeting: last})
 }

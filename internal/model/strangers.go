@@ -24,7 +24,7 @@ type Strangers struct {
 	Most      int             // how many people one viewer is shown
 	Feed      bool            // cells publish their people to the location feed
 	Wide      bool            // privacy cells have WideSide, not FineSide
-	Stored    bool            // the host serves Listing, Looking and actors.ReadListed
+	Stored    bool            // the host serves Listing, Looking and protocol.ReadListed
 
 	key, idKey cipher.Block
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
@@ -125,7 +126,7 @@ func TestTellAndAskAcrossNodes(t *testing.T) {
 		require.ErrorContains(t, n.Tell(c.names[0], nil), "is nil")
 		require.ErrorContains(t, n.Tell(actors.Name{Kind: 32}, record{}), "1 to 255 bytes")
 		require.ErrorContains(t, n.Tell(actors.Name{Kind: 34, Key: "k"}, record{}), "kind hashed is not durable")
-		require.ErrorContains(t, n.Tell(actors.Name{Kind: actors.UserKind, Key: "k"}, record{}), "not in node.Options.Kinds")
+		require.ErrorContains(t, n.Tell(actors.Name{Kind: protocol.UserKind, Key: "k"}, record{}), "not in node.Options.Kinds")
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/node"
@@ -155,7 +156,7 @@ func testApp(t *testing.T, tw *town) {
 	}
 	awaitSeen(t, n, singleton, "begin ")
 
-	require.ErrorContains(t, n.Send(actors.User(1), &actors.Inspect{}), "not in node.Options.Kinds")
+	require.ErrorContains(t, n.Send(protocol.User(1), &protocol.Inspect{}), "not in node.Options.Kinds")
 	require.ErrorContains(t, n.Start(hashed, &errand{}), "add *scenarios.errand to node.Options.Messages")
 	require.ErrorContains(t, n.Start(actors.Address{Kind: singletonKind, ID: 1}, errand{}), "ID 0")
 	require.ErrorContains(t, n.Start(local, nil), "is nil")

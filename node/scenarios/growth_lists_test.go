@@ -12,6 +12,8 @@ import (
 	"github.com/kith-nearby/kith/actors/cell"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/actor/courier"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -25,12 +27,12 @@ type festival struct {
 	tick   int64
 	cell   *cell.State
 	mirror *cell.Mirror
-	stored []actors.Attendee
+	stored []protocol.Attendee
 
 	receiver *courier.Courier
 	bytes    int64 // on the link
 	largest  int64 // message since the last look
-	seen     *actors.Surroundings
+	seen     *protocol.Surroundings
 }
 
 func newFestival(t *testing.T) *festival {
@@ -48,7 +50,7 @@ func (f *festival) now() time.Time { return time.UnixMilli(int64(f.rules.TickTim
 func (f *festival) linger(people int, pool string) *festival {
 	name, card := strings.Repeat("😀", 64), `{"t":"`+strings.Repeat("x", model.MaxStrangerCard-8)+`"}`
 	for range people {
-		f.stored = append(f.stored, actors.Attendee{User: presence.UserID(len(f.stored) + 1), At: f.at, Name: name, Card: card, Pool: pool})
+		f.stored = append(f.stored, protocol.Attendee{User: presence.UserID(len(f.stored) + 1), At: f.at, Name: name, Card: card, Pool: pool})
 	}
 	return f
 }
@@ -67,12 +69,12 @@ func (f *festival) Lost(mesh.Node) {}
 func (f *festival) cross(to actors.Address, m actors.Message) (arrived []actors.Message) {
 	sender, err := courier.Open(courier.Default(), nil, nil)
 	require.NoError(f.t, err)
-	f.receiver, err = courier.Open(courier.Default(), func(d actors.Delivery) { arrived = append(arrived, d.Message) }, nil)
+	f.receiver, err = courier.Open(courier.Default(), func(d transit.Delivery) { arrived = append(arrived, d.Message) }, nil)
 	require.NoError(f.t, err)
 	before := f.bytes
 	sender.Use(f)
 	to.Node = 2
-	sender.Send([]actors.Delivery{{To: to, Message: m}})
+	sender.Send([]transit.Delivery{{To: to, Message: m}})
 	sender.Close(f.t.Context())
 	f.largest = max(f.largest, f.bytes-before)
 	return arrived
@@ -82,22 +84,22 @@ func (f *festival) step(core actors.Core, m actors.Message) {
 	var out actors.Outbox
 	core.Step(f.now(), m, &out)
 	for _, e := range out.Effects {
-		if read, ok := e.Value.(*actors.ReadListed); ok {
-			f.step(core, &actors.Result{Request: read, Value: &actors.Listed{People: f.stored}})
+		if read, ok := e.Value.(*protocol.ReadListed); ok {
+			f.step(core, &actors.Result{Request: read, Value: &protocol.Listed{People: f.stored}})
 		}
 		switch m := e.Message.(type) {
-		case *actors.ShowCrowd:
+		case *protocol.ShowCrowd:
 			if m.Cell != f.rules.Cells.At(f.at) {
 				_, answer := m.Nobody()
 				f.step(f.mirror, answer)
 				continue
 			}
 			f.step(f.cell, f.cross(e.To, m)[0])
-		case *actors.CrowdShown:
+		case *protocol.CrowdShown:
 			for _, m := range f.cross(e.To, m) {
 				f.step(f.mirror, m)
 			}
-		case *actors.Surroundings:
+		case *protocol.Surroundings:
 			f.seen = m
 		}
 	}
@@ -106,8 +108,8 @@ func (f *festival) step(core actors.Core, m actors.Message) {
 // look begins the next tick, and returns how many people of a pool the mirror's node lists.
 func (f *festival) look(pool string) (listed int) {
 	f.tick++
-	f.largest, f.seen = 0, &actors.Surroundings{}
-	f.step(f.mirror, &actors.LookAround{User: 1, From: f.at, Pool: pool})
+	f.largest, f.seen = 0, &protocol.Surroundings{}
+	f.step(f.mirror, &protocol.LookAround{User: 1, From: f.at, Pool: pool})
 	for _, c := range f.seen.Crowds {
 		listed += len(c.People)
 	}

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
@@ -37,7 +37,7 @@ func overtakeInSecondRun(w *leakWorld) {
 		return
 	}
 	applier := w.tw.node.Changes
-	w.tw.node.Accounts.Committed = func(ctx context.Context, c *store.Change, messages []actors.Delivery) error {
+	w.tw.node.Accounts.Committed = func(ctx context.Context, c *store.Change, messages []transit.Delivery) error {
 		if err := applier.Log.Sync(ctx); err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/live"
 	"github.com/kith-nearby/kith/presence"
@@ -31,8 +32,8 @@ func TestLive_HistoryGetsABacklogWholeAfterTheActor(t *testing.T) {
 		var recorded []*model.Batch
 		record := func(b *model.Batch) {
 			recorded = append(recorded, b)
-			got, err := node.Host.Ask(t.Context(), actors.User(id), func(a actors.Ask) actors.Message {
-				return &actors.Inspect{Ask: a, Closely: true}
+			got, err := node.Host.Ask(t.Context(), protocol.User(id), func(a actors.Ask) actors.Message {
+				return &protocol.Inspect{Ask: a, Closely: true}
 			})
 			require.NoError(t, err)
 			require.Equal(t, b.Fixes[999].TS, got.(user.Snapshot).Devices[0].Last)

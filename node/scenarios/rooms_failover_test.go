@@ -15,6 +15,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/ledger"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/jobs"
@@ -220,7 +221,7 @@ func TestRoomSurvivesAPanic(t *testing.T) {
 		look, err := n.node.Store.LookAtRoom(t.Context(), "r", store.Operator, presence.Millis(in(0)))
 		require.NoError(t, err)
 		for _, node := range n.nodes() {
-			node.Host.Send(actors.Room(look.Key), &actors.RoomChanged{}) // a nil Room
+			node.Host.Send(protocol.Room(look.Key), &protocol.RoomChanged{}) // a nil Room
 		}
 		for _, p := range []*rawClient{alice, bob} {
 			v := p.event("moved")["v"]
@@ -251,8 +252,8 @@ func TestRoomSweepFreesAbandonedSeats(t *testing.T) {
 }
 
 // findOwner runs a ledger against Redis until it has answered a FindRoom.
-func findOwner(t *testing.T, l *ledger.State, redis liveness.Redis, now time.Time, room presence.RoomID) (found *actors.RoomFound) {
-	for m := actors.Message(&actors.FindRoom{User: 1, Room: room, Key: 1}); m != nil; {
+func findOwner(t *testing.T, l *ledger.State, redis liveness.Redis, now time.Time, room presence.RoomID) (found *protocol.RoomFound) {
+	for m := actors.Message(&protocol.FindRoom{User: 1, Room: room, Key: 1}); m != nil; {
 		var out actors.Outbox
 		l.Step(now, m, &out)
 		m = nil
@@ -260,8 +261,8 @@ func findOwner(t *testing.T, l *ledger.State, redis liveness.Redis, now time.Tim
 			if c, ok := e.Value.(registry.Command); ok {
 				reply, err := redis.Do(t.Context(), c)
 				assert.NoError(t, err)
-				m = &actors.Done{Command: c, Reply: reply, Err: err}
-			} else if answer, ok := e.Message.(*actors.RoomFound); ok {
+				m = &protocol.Done{Command: c, Reply: reply, Err: err}
+			} else if answer, ok := e.Message.(*protocol.RoomFound); ok {
 				found = answer
 			}
 		}
@@ -272,7 +273,7 @@ func findOwner(t *testing.T, l *ledger.State, redis liveness.Redis, now time.Tim
 func TestRoomGetsOneOwner(t *testing.T) {
 	t.Parallel()
 	url, cfg, now := startRedis(t).url(), registry.Config(unhurried()), time.Now()
-	var find [2]func(presence.RoomID) *actors.RoomFound
+	var find [2]func(presence.RoomID) *protocol.RoomFound
 	for i := range find {
 		bridge, err := redisbridge.Open(t.Context(), redisbridge.Options{URL: url, Stage: "rooms", Liveness: cfg})
 		require.NoError(t, err)
@@ -282,17 +283,17 @@ func TestRoomGetsOneOwner(t *testing.T) {
 		require.NoError(t, err)
 		life := registry.Life{Instance: model.Instance{Name: name, Epoch: reply.(registry.Done).Epoch}, Boot: "boot"}
 		l := ledger.NewShared(&registry.Config{TTL: time.Hour}, func(model.Instance) (mesh.Node, bool) { return 1, true })
-		l.Step(now, &actors.Stood{Standing: registry.Standing{Life: life, Phase: registry.Serving, Until: now.Add(time.Hour)}}, new(actors.Outbox))
-		find[i] = func(room presence.RoomID) *actors.RoomFound { return findOwner(t, l, bridge, now, room) }
+		l.Step(now, &protocol.Stood{Standing: registry.Standing{Life: life, Phase: registry.Serving, Until: now.Add(time.Hour)}}, new(actors.Outbox))
+		find[i] = func(room presence.RoomID) *protocol.RoomFound { return findOwner(t, l, bridge, now, room) }
 	}
 	for round := range 200 {
-		var found [2]*actors.RoomFound
+		var found [2]*protocol.RoomFound
 		var both sync.WaitGroup
 		for i := range find {
 			both.Go(func() { found[i] = find[i](presence.RoomID(strconv.Itoa(round))) })
 		}
 		both.Wait()
-		require.ElementsMatch(t, []*actors.RoomFound{{Room: 1, Owner: 0}, {Room: 1, Owner: 1}}, found, "one says here, the other there")
+		require.ElementsMatch(t, []*protocol.RoomFound{{Room: 1, Owner: 0}, {Room: 1, Owner: 1}}, found, "one says here, the other there")
 	}
 }
 

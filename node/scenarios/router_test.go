@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/node/routing"
@@ -132,7 +132,7 @@ func TestRouter_AReportFollowsAUserWhoHasJustMoved(t *testing.T) {
 	at, err := geo.FromDegrees(1.0001, 1)
 	require.NoError(t, err)
 	fix := model.Fix{At: at, Seq: 2, TS: presence.Millis(time.Now().UnixMilli()), Accuracy: 5}
-	older.Host.Start(actors.User(ids[0]), user.NewReport(&model.Batch{User: ids[0], Device: model.DefaultDevice, Fixes: []model.Fix{fix}}))
+	older.Host.Start(protocol.User(ids[0]), user.NewReport(&model.Batch{User: ids[0], Device: model.DefaultDevice, Fixes: []model.Fix{fix}}))
 	bob.await("friends", func(m msg) bool {
 		near := m["near"].([]any)
 		return len(near) > 0 && near[0].(map[string]any)["lat"] == 1.0001

@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -66,7 +66,7 @@ func TestSoakOnly_Cluster_CellsMove(t *testing.T) {
 	v := newVillages(t)
 	v.expect(map[string]string{"a": "b c d"})
 	for i, n := range v.nodes() {
-		require.Equal(t, 1, n.Host.Count(actors.CellKind))
+		require.Equal(t, 1, n.Host.Count(protocol.CellKind))
 		s := v.user(fmt.Sprint("b", i))
 		require.Equal(t, "ok", s.request(msg{"type": "friend", "op": "block", "user": fmt.Sprint("a", i)})["type"])
 		s.hangUp()
@@ -80,7 +80,7 @@ func TestSoakOnly_Cluster_CellsMove(t *testing.T) {
 	t.Log("it joins again")
 	v.open(2)
 	v.expect(blocked)
-	require.Equal(t, 1, v.nodes()[2].Host.Count(actors.CellKind))
+	require.Equal(t, 1, v.nodes()[2].Host.Count(protocol.CellKind))
 
 	t.Log("another dies")
 	v.kill(1)

@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -164,7 +164,7 @@ func TestS2_PeopleLingerWithoutActors(t *testing.T) {
 		for range 3 {
 			p.tick()
 		}
-		require.Zero(t, p.node.Host.Users()+p.node.Host.Count(actors.CellKind))
+		require.Zero(t, p.node.Host.Users()+p.node.Host.Count(protocol.CellKind))
 
 		p.opens("viewer", p.centre, 10)
 		p.lists("viewer", "a b c")

@@ -16,6 +16,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/ledger"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/node/kinds"
 	"github.com/kith-nearby/kith/internal/store"
@@ -28,18 +29,18 @@ import (
 // poison returns a nil message, which a Core of the kind dereferences in its Step.
 func poison(kind actors.Kind) actors.Message {
 	switch kind {
-	case actors.CellKind:
-		return (*actors.Appear)(nil)
-	case actors.MirrorKind:
-		return (*actors.LookAround)(nil)
+	case protocol.CellKind:
+		return (*protocol.Appear)(nil)
+	case protocol.MirrorKind:
+		return (*protocol.LookAround)(nil)
 	}
-	return (*actors.Inspect)(nil)
+	return (*protocol.Inspect)(nil)
 }
 
 func (tw *town) actorOf(p *person) actors.Address {
 	u, _, err := tw.node.Store.Ensure(tw.t.Context(), p.user, presence.Millis(in(0)))
 	require.NoError(tw.t, err)
-	return actors.User(u.ID)
+	return protocol.User(u.ID)
 }
 
 // party is two pairs of friends. They share a room, and see the other pair as strangers.
@@ -66,7 +67,7 @@ func newParty(tw *town, room string, lat float64) *party {
 	}
 	look, err := tw.node.Store.LookAtRoom(tw.t.Context(), presence.RoomID(room), store.Operator, presence.Millis(in(0)))
 	require.NoError(tw.t, err)
-	g.actor = actors.Room(look.Key)
+	g.actor = protocol.Room(look.Key)
 	return g
 }
 
@@ -123,9 +124,9 @@ func TestSoakOnly_PanicInEachKind(t *testing.T) {
 	others.settles(t, "before")
 	_, err := others.people[0].Room(t.Context(), "send", msg{"room": others.room, "text": "lost if the room restarts"})
 	require.NoError(t, err)
-	cell := actors.Cell(tw.node.Strangers.Cells.At(presence.AreaGrid.Snap(point(t, hit.lat, 13.4))))
+	cell := protocol.Cell(tw.node.Strangers.Cells.At(presence.AreaGrid.Snap(point(t, hit.lat, 13.4))))
 
-	for _, victim := range []actors.Address{tw.actorOf(hit.people[0]), hit.actor, cell, actors.Mirror, actors.Reaper, actors.Ledger, actors.Self} {
+	for _, victim := range []actors.Address{tw.actorOf(hit.people[0]), hit.actor, cell, protocol.Mirror, protocol.Reaper, protocol.Ledger, protocol.Self} {
 		t.Log(victim)
 		stop := task.Start(t.Context(), func(ctx context.Context) {
 			for task.Pause(ctx, 25*time.Millisecond) {
@@ -135,21 +136,21 @@ func TestSoakOnly_PanicInEachKind(t *testing.T) {
 		})
 		task.Pause(t.Context(), 100*time.Millisecond)
 		require.Eventually(t, func() bool {
-			panics := tw.metric("kith_actor_panics_total", victim.Kind.String())
+			panics := tw.metric("kith_actor_panics_total", protocol.KindName(victim.Kind))
 			if panics == 0 {
 				for _, n := range tw.nodes() {
 					n.Host.Send(victim, poison(victim.Kind))
 				}
 			}
 			// A user restarts wherever the client reconnects, and only the same node would count it.
-			return panics > 0 && (victim.Kind == actors.UserKind || tw.metric("kith_actor_restarts_total", victim.Kind.String()) == panics)
+			return panics > 0 && (victim.Kind == protocol.UserKind || tw.metric("kith_actor_restarts_total", protocol.KindName(victim.Kind)) == panics)
 		}, patience, 250*time.Millisecond)
 		stop()
-		hit.settles(t, victim.Kind.String())
-		others.settles(t, victim.Kind.String())
+		hit.settles(t, protocol.KindName(victim.Kind))
+		others.settles(t, protocol.KindName(victim.Kind))
 		eventually(t, func() bool { return tw.roomsInLedgers() == 2 })
 		undisturbed(t, slices.Concat(others.people, hit.people[2:])...)
-		if victim != actors.Self { // a new registration may move any room
+		if victim != protocol.Self { // a new registration may move any room
 			require.Len(t, others.people[0].Rooms()[others.room].Messages, 1)
 		}
 	}
@@ -160,7 +161,7 @@ func TestSoakOnly_PanicInEachKind(t *testing.T) {
 
 func (tw *town) roomsInLedgers() (rooms int) {
 	for _, n := range tw.nodes() {
-		answer, _ := n.Host.Ask(tw.t.Context(), actors.Ledger, func(a actors.Ask) actors.Message { return &actors.Inspect{Ask: a} })
+		answer, _ := n.Host.Ask(tw.t.Context(), protocol.Ledger, func(a actors.Ask) actors.Message { return &protocol.Inspect{Ask: a} })
 		snapshot, _ := answer.(ledger.Snapshot)
 		rooms += snapshot.Rooms
 	}
@@ -176,7 +177,7 @@ func TestCrashedUserIsSignedOff(t *testing.T) {
 		status, _ := tw.call(http.MethodPost, "/v1/fixes", tw.token("ann"), msg{"fixes": []msg{{"seq": 1, "ts": in(0), "lat": 52.5, "lng": 13.4}}})
 		require.Equal(t, http.StatusOK, status)
 		ben.sees("near ann")
-		tw.node.Host.Send(tw.actorOf(&person{user: "ann"}), poison(actors.UserKind))
+		tw.node.Host.Send(tw.actorOf(&person{user: "ann"}), poison(protocol.UserKind))
 		ben.sees("gone ann offline")
 		eventually(t, func() bool { return tw.node.Host.Users() == 1 })
 	})
@@ -189,8 +190,8 @@ func TestCrashLoops(t *testing.T) {
 	tw.befriend("ann", "ben")
 	ann, ben, cy := tw.person("ann", "phone"), tw.person("ben", "phone"), tw.person("cy", "phone")
 	for range 3 * kinds.MaxRestarts {
-		tw.node.Host.Start(tw.actorOf(cy), poison(actors.UserKind))
-		tw.node.Host.Start(actors.Room(1), (*actors.Enter)(nil))
+		tw.node.Host.Start(tw.actorOf(cy), poison(protocol.UserKind))
+		tw.node.Host.Start(protocol.Room(1), (*protocol.Enter)(nil))
 	}
 	require.EventuallyWithT(t, func(t *assert.CollectT) {
 		var stats admin.StatsBody
@@ -209,7 +210,7 @@ func TestCrashLoops(t *testing.T) {
 	require.Empty(t, tw.node.Failed(), "a user or a room is stopped alone")
 
 	eventually(t, func() bool {
-		tw.node.Host.Send(actors.Reaper, poison(actors.ReaperKind))
+		tw.node.Host.Send(protocol.Reaper, poison(protocol.ReaperKind))
 		return len(tw.node.Failed()) > 0
 	})
 	err := <-tw.node.Failed()
@@ -235,7 +236,7 @@ func TestDownRepairsASilentRoom(t *testing.T) {
 		sockets = append(sockets, s)
 	}
 	g.quiesce()
-	g.node.Host.Send(actors.AllRooms, poison(actors.RoomKind))
+	g.node.Host.Send(protocol.AllRooms, poison(protocol.RoomKind))
 	for _, s := range sockets {
 		s.until(`"event":"moved"`)
 		s.until(`"event":"state"`)

@@ -17,6 +17,9 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/bench/internal/population"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/sys/hugepage"
 	"github.com/kith-nearby/kith/presence"
@@ -41,7 +44,7 @@ const (
 // run is a host on a simulated clock, which advances by one fix interval per round.
 type run struct {
 	people   *population.Population
-	host     *host.Host
+	host     *hosting.Host
 	clock    atomic.Int64 // Unix nanoseconds
 	sent     int
 	progress io.Writer
@@ -58,8 +61,8 @@ func Kith(ctx context.Context, p *population.Population, o Options) (_ Result, e
 	newUser := func(id uint64, now time.Time) actors.Core {
 		return user.New(&users, presence.UserID(id), model.Session(now.UnixMicro()))
 	}
-	specs := []host.Spec{{Kind: actors.UserKind, Placement: host.Sharded, New: newUser}}
-	r.host, err = host.Open(cfg, host.Ports{Clients: clients, Loader: loader{people: p}}, specs, metrics, nil)
+	specs := []host.Spec{{Kind: protocol.UserKind, Placement: host.Sharded, New: newUser}}
+	r.host, err = hosting.Open(cfg, host.Ports{}, builtin.Ports{Clients: clients, Loader: loader{people: p}}, specs, metrics, nil)
 	if err != nil {
 		return Result{}, err
 	}
@@ -102,7 +105,7 @@ func (r *run) now() time.Time { return time.Unix(0, r.clock.Load()) }
 
 func (r *run) login(ctx context.Context) error {
 	for i := range r.people.Users {
-		r.host.Start(address(i), &actors.Attach{Conn: model.ConnID(i + 1), Device: model.DeviceID(strings.Clone("phone"))})
+		r.host.Start(address(i), &protocol.Attach{Conn: model.ConnID(i + 1), Device: model.DeviceID(strings.Clone("phone"))})
 		r.report(i, 0)
 		if (i+1)%(2*burst) == 0 {
 			if err := r.host.Quiesce(ctx); err != nil {
@@ -140,12 +143,12 @@ func (r *run) show(what string, done int) {
 	}
 }
 
-func address(i int) actors.Address { return actors.User(presence.UserID(i + 1)) }
+func address(i int) actors.Address { return protocol.User(presence.UserID(i + 1)) }
 
 func (r *run) report(i, step int) {
 	now := r.clock.Load()
 	m := new(struct {
-		report actors.Report
+		report protocol.Report
 		batch  model.Batch
 		fixes  [1]model.Fix
 	})
@@ -160,19 +163,19 @@ func (r *run) report(i, step int) {
 
 // loader answers for the store. Nobody shares an area or meets strangers.
 type loader struct {
-	host.Loader
+	builtin.Loader
 	people *population.Population
 }
 
-func (l loader) LoadFriends(_ context.Context, id presence.UserID) *actors.FriendsLoaded {
+func (l loader) LoadFriends(_ context.Context, id presence.UserID) *protocol.FriendsLoaded {
 	rows := make([]model.Friendship, population.Degree)
 	for i, friend := range l.people.Friends(int(id - 1)) {
 		rows[i] = model.Friendship{Friend: presence.UserID(friend + 1), Rev: 1}
 	}
-	return &actors.FriendsLoaded{Self: presence.PublicID(population.Name(int(id - 1))), Friends: rows, AsOf: 1}
+	return &protocol.FriendsLoaded{Self: presence.PublicID(population.Name(int(id - 1))), Friends: rows, AsOf: 1}
 }
 
-func (l loader) LoadFriend(_ context.Context, id, friend presence.UserID) *actors.FriendLoaded {
+func (l loader) LoadFriend(_ context.Context, id, friend presence.UserID) *protocol.FriendLoaded {
 	all := l.people.Friends(int(id - 1))
-	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend, Rev: 1}, Friends: slices.Contains(all[:], int(friend-1))}
+	return &protocol.FriendLoaded{Friendship: model.Friendship{Friend: friend, Rev: 1}, Friends: slices.Contains(all[:], int(friend-1))}
 }

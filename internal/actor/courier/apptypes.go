@@ -12,6 +12,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -90,11 +91,11 @@ func newAppTypes(listed map[string]any, placed []actors.Kind) (*appTypes, error)
 // content returns what a Question, a Response or a Tracked carries, and any other message itself.
 func content(m actors.Message) any {
 	switch m := m.(type) {
-	case *actors.Question:
+	case *transit.Question:
 		return m.Message
-	case *actors.Response:
+	case *transit.Response:
 		return m.Value
-	case *actors.Tracked:
+	case *transit.Tracked:
 		return m.Message
 	}
 	return m
@@ -104,15 +105,15 @@ func content(m actors.Message) any {
 func (a *appTypes) pack(m actors.Message, to mesh.Node, now presence.Micros) *packed {
 	p, ok := &packed{body: make([]byte, 0, 64)}, false
 	switch m := m.(type) {
-	case *actors.Question:
+	case *transit.Question:
 		p.number, p.body = questionType, append(binary.LittleEndian.AppendUint64(p.body, uint64(m.Ask)), byte(len(m.Key)))
 		p.body, ok = a.appendContent(append(p.body, m.Key...), m.Message, to, now)
 		ok = ok && len(m.Key) <= math.MaxUint8
-	case *actors.Response:
+	case *transit.Response:
 		value, failure := a.answer(m)
 		p.number, p.body = responseType, append(binary.LittleEndian.AppendUint64(p.body, uint64(m.Ask)), failure)
 		p.body, ok = a.appendContent(p.body, value, to, now)
-	case *actors.Tracked:
+	case *transit.Tracked:
 		p.number, p.body = trackedType, append(binary.LittleEndian.AppendUint64(p.body, m.Ref), m.Hops, byte(m.From.Kind))
 		p.body = binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64(p.body, m.From.ID), m.Incarnation)
 		p.body, ok = a.appendContent(p.body, m.Message, to, now)
@@ -132,12 +133,12 @@ func (a *appTypes) pack(m actors.Message, to mesh.Node, now presence.Micros) *pa
 
 // answer returns the value and the failure with which a Response crosses. An error whose type is
 // not listed crosses as its text, with FailedType.
-func (a *appTypes) answer(m *actors.Response) (value any, failure uint8) {
+func (a *appTypes) answer(m *transit.Response) (value any, failure uint8) {
 	err, failed := m.Value.(error)
 	if !failed || a.byType[reflect.TypeOf(err)] != nil {
 		return m.Value, m.Failure
 	}
-	return cmp.Or(fmt.Sprint(err), fmt.Sprintf("%T", err)), actors.FailedType // Sprint survives a nil pointer
+	return cmp.Or(fmt.Sprint(err), fmt.Sprintf("%T", err)), transit.FailedType // Sprint survives a nil pointer
 }
 
 func (a *appTypes) appendContent(b []byte, v any, to mesh.Node, now presence.Micros) (_ []byte, ok bool) {
@@ -167,12 +168,12 @@ func readHeader(b []byte, number byte, from mesh.Node) (_ actors.Message, rest [
 	switch {
 	case number == questionType && len(b) >= askHeader && len(b) >= askHeader+int(b[8]):
 		end := askHeader - 1 + int(b[8])
-		return &actors.Question{Ask: actors.Ask(le.Uint64(b)), Node: from, Key: string(b[askHeader-1 : end])}, b[end:]
+		return &transit.Question{Ask: actors.Ask(le.Uint64(b)), Node: from, Key: string(b[askHeader-1 : end])}, b[end:]
 	case number == responseType && len(b) >= askHeader:
-		return &actors.Response{Ask: actors.Ask(le.Uint64(b)), Failure: b[8]}, b[askHeader-1:]
+		return &transit.Response{Ask: actors.Ask(le.Uint64(b)), Failure: b[8]}, b[askHeader-1:]
 	case number == trackedType && len(b) >= trackedHeader:
 		sender := actors.Address{Kind: actors.Kind(b[9]), Node: from, ID: le.Uint64(b[10:])}
-		return &actors.Tracked{Ref: le.Uint64(b), Hops: b[8], From: sender, Incarnation: le.Uint32(b[18:])}, b[trackedHeader-1:]
+		return &transit.Tracked{Ref: le.Uint64(b), Hops: b[8], From: sender, Incarnation: le.Uint32(b[18:])}, b[trackedHeader-1:]
 	}
 	return nil, b
 }
@@ -191,11 +192,11 @@ func (a *appTypes) unpack(b []byte, number byte, from mesh.Node, now presence.Mi
 	}
 	m, valid := v.(actors.Message)
 	switch header := header.(type) {
-	case *actors.Response:
+	case *transit.Response:
 		header.Value, m, valid = v, header, true
-	case *actors.Question:
+	case *transit.Question:
 		header.Message, m, valid = m, header, valid || v == nil
-	case *actors.Tracked:
+	case *transit.Tracked:
 		header.Message, m = m, header
 	}
 	if !valid {

@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -45,9 +47,9 @@ func appLoop(t *testing.T, types map[string]any) (*loop, *bytes.Buffer) {
 	return newLoop(t, cfg), log
 }
 
-func toApp(messages ...actors.Message) (all []actors.Delivery) {
+func toApp(messages ...actors.Message) (all []transit.Delivery) {
 	for _, m := range messages {
-		all = append(all, actors.Delivery{To: actors.Address{Kind: 100, ID: 7}, Message: m})
+		all = append(all, transit.Delivery{To: actors.Address{Kind: 100, ID: 7}, Message: m})
 	}
 	return all
 }
@@ -56,13 +58,13 @@ func appSamples() []actors.Message {
 	secret := note{Words: []string{"secret"}, At: time.Unix(5, 6).UTC()}
 	return []actors.Message{
 		secret, secret, &referral{},
-		&actors.Question{Node: 1, Ask: 3, Message: secret},
-		&actors.Question{Node: 1, Ask: 3, Message: &actors.Resync{}},
-		&actors.Question{Node: 1, Ask: 3},
-		&actors.Question{Node: 1, Ask: 3, Key: "order-17", Message: secret},
-		&actors.Response{Ask: 3, Value: 42},
-		&actors.Response{Ask: 3, Failure: 2},
-		&actors.Tracked{Message: secret, From: actors.Address{Kind: 100, Node: 1, ID: 4}, Incarnation: 5, Ref: 6, Hops: 7},
+		&transit.Question{Node: 1, Ask: 3, Message: secret},
+		&transit.Question{Node: 1, Ask: 3, Message: &protocol.Resync{}},
+		&transit.Question{Node: 1, Ask: 3},
+		&transit.Question{Node: 1, Ask: 3, Key: "order-17", Message: secret},
+		&transit.Response{Ask: 3, Value: 42},
+		&transit.Response{Ask: 3, Failure: 2},
+		&transit.Tracked{Message: secret, From: actors.Address{Kind: 100, Node: 1, ID: 4}, Incarnation: 5, Ref: 6, Hops: 7},
 	}
 }
 
@@ -75,7 +77,7 @@ func TestC10_registered_types_cross(t *testing.T) {
 		require.Empty(t, log.String())
 
 		// Read has no application types, like a node of the last release.
-		batch := appendFor(slices.Concat(batches...), now, []presence.UserID{1}, &actors.Resync{})
+		batch := appendFor(slices.Concat(batches...), now, []presence.UserID{1}, &protocol.Resync{})
 		require.Equal(t, Found{Items: 1, Unknown: len(all)}, readItems(batch, now, func([]presence.UserID, actors.Message) {}))
 	})
 }
@@ -103,22 +105,22 @@ func TestR9_C10_a_rejected_message_is_logged_and_no_loss(t *testing.T) {
 		m        actors.Message
 		receiver map[string]any
 	}{
-		"type=*actors.Attach peer=1 reason=not_sent": {&actors.Attach{Device: "secret"}, testTypes},
-		"type=[]string peer=1 reason=not_sent":       {&actors.Response{Value: []string{"secret"}}, testTypes},
-		"type=note peer=1 reason=unknown":            {appSamples()[0], nil},
-		"type=note peer=1 reason=bad":                {appSamples()[0], map[string]any{"note": changedNote{}}},
-		"type=brittle peer=1 reason=bad":             {&brittle{}, testTypes},
-		"type=referral peer=1 reason=bad":            {(*referral)(nil), testTypes},
+		"type=*protocol.Attach peer=1 reason=not_sent": {&protocol.Attach{Device: "secret"}, testTypes},
+		"type=[]string peer=1 reason=not_sent":         {&transit.Response{Value: []string{"secret"}}, testTypes},
+		"type=note peer=1 reason=unknown":              {appSamples()[0], nil},
+		"type=note peer=1 reason=bad":                  {appSamples()[0], map[string]any{"note": changedNote{}}},
+		"type=brittle peer=1 reason=bad":               {&brittle{}, testTypes},
+		"type=referral peer=1 reason=bad":              {(*referral)(nil), testTypes},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			sender, sendersLog := appLoop(t, testTypes)
 			receiver, receiversLog := appLoop(t, c.receiver)
-			got := receiver.unpack(sender.pack(toApp(c.m, c.m, c.m, &actors.Resync{})...))
-			got = slices.DeleteFunc(got, func(d actors.Delivery) bool {
-				r, ok := d.Message.(*actors.Response)
-				return ok && r.Failure == actors.FailedType
+			got := receiver.unpack(sender.pack(toApp(c.m, c.m, c.m, &protocol.Resync{})...))
+			got = slices.DeleteFunc(got, func(d transit.Delivery) bool {
+				r, ok := d.Message.(*transit.Response)
+				return ok && r.Failure == transit.FailedType
 			})
-			require.Equal(t, toApp(&actors.Resync{}), got, want)
+			require.Equal(t, toApp(&protocol.Resync{}), got, want)
 			require.Zero(t, sender.losses+receiver.losses, want)
 			log := sendersLog.String() + receiversLog.String()
 			require.Equal(t, 1, strings.Count(log, want), log)
@@ -135,9 +137,9 @@ func TestC11_the_lanes_take_turns(t *testing.T) {
 		for range 1 + appBytes/(10<<20) + 1 { // the pump holds the first
 			require.Zero(t, c.Offer(large))
 			synctest.Wait()
-			large.Message = &actors.News{News: large.Message.(*actors.News).News}
+			large.Message = &protocol.News{News: large.Message.(*protocol.News).News}
 		}
-		require.Equal(t, actors.FailedBusy, c.Offer(large))
+		require.Equal(t, transit.FailedBusy, c.Offer(large))
 		c.Send(deliveries(1, says(7, 1), 1))
 		time.Sleep(time.Second)
 		c.Receive(1, <-link.batches)
@@ -151,10 +153,10 @@ func TestC11_the_lanes_take_turns(t *testing.T) {
 func TestC5_an_application_message_for_many_crosses_once(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, link, _ := newCourier(t, 100)
-		one := actors.Delivery{To: actors.Address{Kind: 100, Node: 1}, Message: &actors.Resync{}}
+		one := transit.Delivery{To: actors.Address{Kind: 100, Node: 1}, Message: &protocol.Resync{}}
 		c.Offer(one)
 		synctest.Wait()
-		c.Send(slices.Repeat([]actors.Delivery{one}, 10))
+		c.Send(slices.Repeat([]transit.Delivery{one}, 10))
 		<-link.batches
 		<-link.batches
 		c.Close(context.Background())

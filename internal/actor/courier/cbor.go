@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -96,9 +97,9 @@ func (a *arrival) acceptValue(p any) bool {
 		if *p != 0 {
 			*p = timeOfAge(a.now, int64(a.sent-*p))
 		}
-	case *actors.Erased:
+	case *protocol.Erased:
 		p.Ask = 0 // the reply would answer an unrelated question of this node
-	case *actors.Quit:
+	case *protocol.Quit:
 		p.Ask = 0
 	case *geo.Point:
 		return p.Valid()
@@ -107,9 +108,9 @@ func (a *arrival) acceptValue(p any) bool {
 		return *p == "" || err == nil
 	case *presence.Position:
 		return p.Lasts >= 0 && p.Lasts <= model.LongestLasts
-	case *actors.RoomChanged:
+	case *protocol.RoomChanged:
 		return p.Room != nil
-	case *actors.News:
+	case *protocol.News:
 		return p.News != nil
 	case *model.RoomNews:
 		return (p.Event != model.RoomState || p.State != nil) &&

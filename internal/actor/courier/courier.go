@@ -12,6 +12,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/work/throttle"
 	"github.com/kith-nearby/kith/presence"
@@ -56,7 +58,7 @@ func Default() Config { return Config{Wait: time.Millisecond, Most: 1 << 18, Now
 // Courier carries actors' messages between nodes.
 type Courier struct {
 	cfg     Config
-	deliver func(actors.Delivery) // nil = refusals are only logged
+	deliver func(transit.Delivery) // nil = refusals are only logged
 	link    Link
 	inline  inlineLink // link, if it is one
 	types   *appTypes
@@ -103,13 +105,13 @@ type node struct {
 
 	reading sync.Mutex
 	reader  reader
-	deliver func(actors.Delivery) // for the batch that is being read
+	deliver func(transit.Delivery) // for the batch that is being read
 }
 
 // Open returns a courier without a link. deliver takes what comes from other nodes; while
 // it waits, the sending node waits too. Send also calls it, with the failures of Asks and of
 // tracked messages. reg may be nil. The link must report to both Receive and Resync.
-func Open(cfg Config, deliver func(actors.Delivery), reg prometheus.Registerer) (*Courier, error) {
+func Open(cfg Config, deliver func(transit.Delivery), reg prometheus.Registerer) (*Courier, error) {
 	types, err := newAppTypes(cfg.Types, cfg.Placed)
 	if err != nil {
 		return nil, err
@@ -122,11 +124,11 @@ func Open(cfg Config, deliver func(actors.Delivery), reg prometheus.Registerer) 
 const fewViewers = 4
 
 func (n *node) deliverEach(e envelope, ids []uint64) {
-	if told, ok := e.message.(*actors.Told); ok && told.Position != nil {
+	if told, ok := e.message.(*protocol.Told); ok && told.Position != nil {
 		told.Position.FewViewers = len(ids) <= fewViewers
 	}
 	for _, id := range ids {
-		n.deliver(actors.Delivery{To: actors.Address{Kind: e.kind, ID: id}, Message: e.message, Start: e.start})
+		n.deliver(transit.Delivery{To: actors.Address{Kind: e.kind, ID: id}, Message: e.message, Start: e.start})
 	}
 }
 
@@ -139,7 +141,7 @@ func (c *Courier) Use(l Link) {
 // Send takes messages for actors at other nodes, in order. It never waits. A shard calls
 // it once a turn: a message for several actors crosses once for each node, if it comes
 // for one after the other.
-func (c *Courier) Send(all []actors.Delivery) {
+func (c *Courier) Send(all []transit.Delivery) {
 	var recent encodings
 	for rest := c.queueBuiltin(all); len(rest) > 0; rest = c.queueBuiltin(rest[1:]) {
 		if failure := c.offer(rest[0], &recent); failure != 0 {
@@ -150,7 +152,7 @@ func (c *Courier) Send(all []actors.Delivery) {
 }
 
 // queueBuiltin takes messages of the table for built-in actors, and returns all from the first other one.
-func (c *Courier) queueBuiltin(all []actors.Delivery) (rest []actors.Delivery) {
+func (c *Courier) queueBuiltin(all []transit.Delivery) (rest []transit.Delivery) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i := range all {
@@ -193,7 +195,7 @@ func (c *Courier) nodeLocked(number mesh.Node) *node {
 		n.reader.reject = func(why dropReason, name string) { c.logDrop(number, why, name) }
 		n.reader.refuse = func(e envelope, ids []uint64) {
 			for _, id := range ids {
-				c.refuse(actors.Delivery{To: actors.Address{Kind: e.kind, ID: id}, Message: e.message}, actors.FailedType)
+				c.refuse(transit.Delivery{To: actors.Address{Kind: e.kind, ID: id}, Message: e.message}, transit.FailedType)
 			}
 		}
 		c.nodes[number] = n
@@ -383,7 +385,7 @@ func (c *Courier) sendBatch(to mesh.Node, n *node, b []byte) error {
 func (c *Courier) Receive(from mesh.Node, batch []byte) { c.ReceiveWith(from, batch, c.deliver) }
 
 // ReceiveWith is Receive with another function in place of the one that was passed to Open.
-func (c *Courier) ReceiveWith(from mesh.Node, batch []byte, deliver func(actors.Delivery)) {
+func (c *Courier) ReceiveWith(from mesh.Node, batch []byte, deliver func(transit.Delivery)) {
 	n := c.node(from)
 	n.reading.Lock()
 	defer n.reading.Unlock()

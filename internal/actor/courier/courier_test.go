@@ -13,6 +13,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
@@ -21,8 +23,8 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(leak.Check(m.Run, nil)) }
 
-func says(from presence.UserID, v int) *actors.Told {
-	return &actors.Told{From: from, Version: model.Version(v), Position: &presence.Position{}}
+func says(from presence.UserID, v int) *protocol.Told {
+	return &protocol.Told{From: from, Version: model.Version(v), Position: &presence.Position{}}
 }
 
 // heard is one message at one user.
@@ -47,11 +49,11 @@ func TestC4_thin_keeps_the_newest_of_each_pair(t *testing.T) {
 		var o outbox
 		var all []heard
 		for v := range rapid.IntRange(0, 30).Draw(t, "messages") {
-			var m actors.Message = &actors.Resync{}
+			var m actors.Message = &protocol.Resync{}
 			if rapid.IntRange(0, 9).Draw(t, "resync") > 0 {
 				x := says(presence.UserID(rapid.IntRange(1, 3).Draw(t, "from")), v)
 				x.Answer = rapid.IntRange(0, 4).Draw(t, "answer") == 0
-				x.Kind = actors.ToldKind(max(0, rapid.IntRange(-5, 3).Draw(t, "kind")))
+				x.Kind = protocol.ToldKind(max(0, rapid.IntRange(-5, 3).Draw(t, "kind")))
 				m = x
 			}
 			for to := range 4 {
@@ -64,9 +66,9 @@ func TestC4_thin_keeps_the_newest_of_each_pair(t *testing.T) {
 		require.Equal(t, all, o.list())
 		var want []heard
 		for i, one := range all {
-			x, _ := one.msg.(*actors.Told)
-			old := x != nil && x.Kind == actors.AtPosition && !x.Answer && slices.ContainsFunc(all[i+1:], func(later heard) bool {
-				y, _ := later.msg.(*actors.Told)
+			x, _ := one.msg.(*protocol.Told)
+			old := x != nil && x.Kind == protocol.AtPosition && !x.Answer && slices.ContainsFunc(all[i+1:], func(later heard) bool {
+				y, _ := later.msg.(*protocol.Told)
 				return y != nil && later.to == one.to && y.From == x.From
 			})
 			if !old {
@@ -100,16 +102,16 @@ func newCourier(t *testing.T, most int) (*Courier, *slow, *[]heard) {
 	var got []heard
 	cfg := Default()
 	cfg.Most = most
-	c, err := Open(cfg, func(d actors.Delivery) { got = append(got, heard{presence.UserID(d.To.ID), d.Message}) }, nil)
+	c, err := Open(cfg, func(d transit.Delivery) { got = append(got, heard{presence.UserID(d.To.ID), d.Message}) }, nil)
 	require.NoError(t, err)
 	link := &slow{batches: make(chan []byte), ended: make(chan struct{})}
 	c.Use(link)
 	return c, link, &got
 }
 
-func deliveries(node mesh.Node, m actors.Message, to ...presence.UserID) (all []actors.Delivery) {
+func deliveries(node mesh.Node, m actors.Message, to ...presence.UserID) (all []transit.Delivery) {
 	for _, id := range to {
-		d := actors.Delivery{To: actors.User(id), Message: m}
+		d := transit.Delivery{To: protocol.User(id), Message: m}
 		d.To.Node = node
 		all = append(all, d)
 	}
@@ -120,7 +122,7 @@ func TestC5_what_several_friends_are_told_crosses_once(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, link, got := newCourier(t, 100)
 		m := says(7, 1)
-		var turn []actors.Delivery
+		var turn []transit.Delivery
 		for id := range presence.UserID(10) { // friends at two nodes, in turn
 			turn = append(turn, deliveries(mesh.Node(1+id%2), m, id+1)...)
 		}
@@ -129,7 +131,7 @@ func TestC5_what_several_friends_are_told_crosses_once(t *testing.T) {
 		require.Equal(t, len(first), len(second))
 		c.Receive(3, first)
 		require.Len(t, *got, 5)
-		require.Equal(t, mesh.Node(3), (*got)[0].msg.(*actors.Told).Node)
+		require.Equal(t, mesh.Node(3), (*got)[0].msg.(*protocol.Told).Node)
 		for _, one := range *got {
 			require.Same(t, (*got)[0].msg, one.msg)
 		}
@@ -151,7 +153,7 @@ func TestC6_a_node_that_takes_nothing(t *testing.T) {
 		c.Receive(2, <-link.batches)
 		last := (*got)[len(*got)-1]
 		require.Equal(t, heard{2, last.msg}, last)
-		require.Equal(t, model.Version(999), last.msg.(*actors.Told).Version)
+		require.Equal(t, model.Version(999), last.msg.(*protocol.Told).Version)
 		require.Empty(t, link.lost)
 
 		c.Send(deliveries(1, says(7, 0), 1))

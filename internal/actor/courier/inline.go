@@ -3,7 +3,8 @@ package courier
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 )
 
@@ -29,7 +30,7 @@ func (c *Courier) queuedLocked(to mesh.Node, n *node, l *lane) {
 }
 
 // dispatch follows the queueing of all. It writes what waits for their nodes, or wakes the pumps.
-func (c *Courier) dispatch(all ...actors.Delivery) {
+func (c *Courier) dispatch(all ...transit.Delivery) {
 	if c.inline == nil {
 		return
 	}
@@ -98,7 +99,7 @@ func (o *outbox) cheap() bool {
 	bytes := 0
 	for i := range o.parcels {
 		switch m := o.parcels[i].message.(type) {
-		case *actors.Told, *actors.Hello:
+		case *protocol.Told, *protocol.Hello:
 		case *packed:
 			bytes += len(m.body)
 		default:

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -47,24 +47,24 @@ func (l *inlineLoop) Enqueue(to mesh.Node, b []byte) bool {
 
 func (l *inlineLoop) Flush(mesh.Node) { l.flushed++ }
 
-func (l *inlineLoop) sendNote(words ...string) actors.Delivery {
+func (l *inlineLoop) sendNote(words ...string) transit.Delivery {
 	d := toApp(note{Words: words})[0]
 	there := d
 	there.To.Node = 1
-	l.courier.Send([]actors.Delivery{there})
+	l.courier.Send([]transit.Delivery{there})
 	return d
 }
 
 func TestC12_a_sender_writes_only_what_is_small(t *testing.T) {
 	withInlineLoop(t, func(t *testing.T, l *inlineLoop) {
 		for i, c := range []struct {
-			all    []actors.Delivery
+			all    []transit.Delivery
 			inline bool
 		}{
 			{deliveries(0, says(7, 1), 1, 2), true},
 			{toApp(note{}), true},
 			{toApp(note{Words: make([]string, 2*inlineBytes)}), false},
-			{[]actors.Delivery{signalOf(1, 1)}, false},
+			{[]transit.Delivery{signalOf(1, 1)}, false},
 			{deliveries(0, says(7, 1), make([]presence.UserID, inlineMost+1)...), false},
 			{deliveries(0, says(7, 1), 1), false}, // more may follow, as the last time
 			{deliveries(0, says(7, 1), 1), true},
@@ -95,7 +95,7 @@ func TestC12_an_exchange_is_written_inline_and_a_burst_is_not(t *testing.T) {
 
 func TestC12_order_is_kept_between_senders_and_the_pump(t *testing.T) {
 	withInlineLoop(t, func(t *testing.T, l *inlineLoop) {
-		var want []actors.Delivery
+		var want []transit.Delivery
 		for i := range 600 {
 			l.busy = i%7 == 0
 			want = append(want, l.sendNote(make([]string, i+1)...))

@@ -21,6 +21,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -150,13 +151,13 @@ func appendFor(b []byte, now presence.Micros, to []presence.UserID, m actors.Mes
 	for _, id := range to {
 		ids = append(ids, uint64(id))
 	}
-	return appendItem(b, now, envelope{message: m, kind: actors.UserKind}, ids, nil)
+	return appendItem(b, now, envelope{message: m, kind: protocol.UserKind}, ids, nil)
 }
 
 // readItems calls take for each item of a batch that is for users. It knows none of an application's types.
 func readItems(b []byte, now presence.Micros, take func([]presence.UserID, actors.Message)) Found {
 	r := reader{take: func(e envelope, ids []uint64) {
-		if e.kind != actors.UserKind {
+		if e.kind != protocol.UserKind {
 			return
 		}
 		var users []presence.UserID
@@ -190,8 +191,8 @@ func TestC1_every_field_crosses(t *testing.T) {
 			before.Set(field)
 			if name == "Told.Kind" { // of which only one has a position
 				field.SetUint(last(t, field.Type()))
-				got := through(t, &actors.Told{Kind: actors.ToldKind(field.Uint())}, 0)
-				require.Equal(t, field.Uint(), uint64(got.(*actors.Told).Kind))
+				got := through(t, &protocol.Told{Kind: protocol.ToldKind(field.Uint())}, 0)
+				require.Equal(t, field.Uint(), uint64(got.(*protocol.Told).Kind))
 				field.Set(before)
 				return
 			}
@@ -204,42 +205,42 @@ func TestC1_every_field_crosses(t *testing.T) {
 			field.Set(before)
 		})
 	}
-	for kind := actors.NoPosition; kind <= actors.SignedOff; kind++ {
-		m := &actors.Told{From: 7, Kind: kind, Heard: 5}
+	for kind := protocol.NoPosition; kind <= protocol.SignedOff; kind++ {
+		m := &protocol.Told{From: 7, Kind: kind, Heard: 5}
 		require.Equal(t, m, through(t, m, 0))
 	}
-	require.Zero(t, typeOf(&actors.Attach{}))
+	require.Zero(t, typeOf(&protocol.Attach{}))
 }
 
 func TestC2_times_of_the_server_cross_as_ages(t *testing.T) {
 	const ahead = presence.Micros(5_000_000)
-	m := &actors.Told{Heard: presence.Millis(now/1000) - 30_000, Position: &presence.Position{TS: 42, Born: now - 100}}
-	got := through(t, m, ahead).(*actors.Told)
+	m := &protocol.Told{Heard: presence.Millis(now/1000) - 30_000, Position: &presence.Position{TS: 42, Born: now - 100}}
+	got := through(t, m, ahead).(*protocol.Told)
 	require.Equal(t, m.Heard+5000, got.Heard)
 	require.Equal(t, m.Position.Born+ahead, got.Position.Born)
 	require.Equal(t, presence.Millis(42), got.Position.TS, "the time of a fix is the same everywhere")
 
 	most := presence.Millis((now + mostAhead) / 1000)
 	for ahead, want := range map[presence.Millis]presence.Millis{most: most, most + 1: most} {
-		got = through(t, &actors.Told{Heard: ahead, Position: &presence.Position{}}, 0).(*actors.Told)
+		got = through(t, &protocol.Told{Heard: ahead, Position: &presence.Position{}}, 0).(*protocol.Told)
 		require.Equal(t, want, got.Heard)
 	}
 	require.Zero(t, got.Position.Born, "no time stays none")
 }
 
-func drawTold(t *rapid.T) *actors.Told {
+func drawTold(t *rapid.T) *protocol.Told {
 	float := rapid.OneOf(rapid.Just(float32(math.NaN())), rapid.Float32Range(0, 1e6))
 	at := func(name string) geo.Point {
 		p, err := geo.FromDegrees(rapid.Float64Range(-90, 90).Draw(t, name), rapid.Float64Range(-180, 180).Draw(t, name))
 		require.NoError(t, err)
 		return p
 	}
-	m := &actors.Told{
+	m := &protocol.Told{
 		From: presence.UserID(rapid.Uint64Range(0, uint64(presence.MaxUserID)).Draw(t, "from")), Version: model.Version(rapid.Uint64().Draw(t, "version")),
-		Kind: actors.ToldKind(rapid.IntRange(0, 3).Draw(t, "kind")), Follows: rapid.Bool().Draw(t, "follows"), Answer: rapid.Bool().Draw(t, "answer"),
+		Kind: protocol.ToldKind(rapid.IntRange(0, 3).Draw(t, "kind")), Follows: rapid.Bool().Draw(t, "follows"), Answer: rapid.Bool().Draw(t, "answer"),
 		Radius: rapid.Float32Range(0, 1e6).Draw(t, "radius"), Heard: presence.Millis(rapid.Int64Range(0, int64(now/1000)).Draw(t, "heard")),
 	}
-	if m.Kind == actors.AtPosition {
+	if m.Kind == protocol.AtPosition {
 		m.At = at("at")
 		m.Position = &presence.Position{
 			User: presence.PublicID(rapid.StringMatching(`([A-Z0-9._~@-][A-Za-z0-9._~@|+:='-]{0,127})?`).Draw(t, "user")), At: at("shown"),
@@ -273,7 +274,7 @@ func TestC1_round_trip(t *testing.T) {
 }
 
 func TestC3_versions_that_differ(t *testing.T) {
-	one := appendFor(nil, now, []presence.UserID{1}, &actors.Noticed{Notice: model.Notice{Kind: model.Accepted, User: "ann"}})
+	one := appendFor(nil, now, []presence.UserID{1}, &protocol.Noticed{Notice: model.Notice{Kind: model.Accepted, User: "ann"}})
 	sized := func(item []byte) []byte {
 		binary.LittleEndian.PutUint32(item, uint32(len(item)-lengthSize))
 		return item
@@ -285,12 +286,12 @@ func TestC3_versions_that_differ(t *testing.T) {
 	newer := slices.Clone(one)
 	newer[lengthSize] = 200
 	cut := sized(slices.Clone(one[:len(one)-2]))
-	value := appendFor(nil, now, []presence.UserID{1}, &actors.Noticed{Notice: model.Notice{Kind: 99}})
+	value := appendFor(nil, now, []presence.UserID{1}, &protocol.Noticed{Notice: model.Notice{Kind: 99}})
 	longerTold := sized(append(appendFor(nil, now, []presence.UserID{1}, says(7, 1)), "a field of tomorrow"...))
 	require.Equal(t, Found{Items: 1}, readItems(longerTold, now, func([]presence.UserID, actors.Message) {}))
 	got := 0
 	n := readItems(slices.Concat(newer, longer, cut, value, one, []byte{9, 9, 9}), now, func(_ []presence.UserID, m actors.Message) {
-		require.Equal(t, presence.PublicID("ann"), m.(*actors.Noticed).Notice.User)
+		require.Equal(t, presence.PublicID("ann"), m.(*protocol.Noticed).Notice.User)
 		got++
 	})
 	require.Equal(t, Found{Items: 2, Unknown: 1, Bad: 3}, n)
@@ -299,19 +300,19 @@ func TestC3_versions_that_differ(t *testing.T) {
 
 func FuzzItems(f *testing.F) {
 	at, _ := geo.FromDegrees(52.5, 13.4)
-	f.Add(appendFor(nil, now, []presence.UserID{1, 2}, &actors.Told{From: 7, Heard: 5, At: at, Position: &presence.Position{User: "ann", At: at, Born: now}}))
-	f.Add(appendFor(nil, now, []presence.UserID{3}, &actors.FriendChanged{Friends: true, Friendship: model.Friendship{Friend: 4, Public: "bob"}}))
-	f.Add(appendFor(nil, now, []presence.UserID{3}, &actors.ShareChanged{Friend: 4, Share: model.Share{Mode: presence.Area, Until: 9}}))
+	f.Add(appendFor(nil, now, []presence.UserID{1, 2}, &protocol.Told{From: 7, Heard: 5, At: at, Position: &presence.Position{User: "ann", At: at, Born: now}}))
+	f.Add(appendFor(nil, now, []presence.UserID{3}, &protocol.FriendChanged{Friends: true, Friendship: model.Friendship{Friend: 4, Public: "bob"}}))
+	f.Add(appendFor(nil, now, []presence.UserID{3}, &protocol.ShareChanged{Friend: 4, Share: model.Share{Mode: presence.Area, Until: 9}}))
 	f.Add([]byte{0, 0})
 	for _, m := range samples() {
 		f.Add(appendFor(nil, now, []presence.UserID{3}, m))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		n := readItems(b, now, func(users []presence.UserID, m actors.Message) {
-			if told, ok := m.(*actors.Told); ok {
+			if told, ok := m.(*protocol.Told); ok {
 				_ = told.String()
 				p := told.Position
-				if (p != nil) != (told.Kind == actors.AtPosition) || !told.At.Valid() || told.Heard > presence.Millis((now+mostAhead)/1000) {
+				if (p != nil) != (told.Kind == protocol.AtPosition) || !told.At.Valid() || told.Heard > presence.Millis((now+mostAhead)/1000) {
 					t.Fatal("a Told that cannot be")
 				}
 				if p != nil && (!p.At.Valid() || p.Precision > presence.None || math.IsInf(float64(p.Speed), 0)) {
@@ -335,8 +336,8 @@ func FuzzItems(f *testing.F) {
 
 func TestC1_long_lists(t *testing.T) {
 	row := model.Row{User: presence.PublicID(strings.Repeat("x", presence.MaxPublicID)), List: model.Friends}
-	notice := func(rows int) *actors.Noticed {
-		return &actors.Noticed{Notice: model.Notice{Kind: model.Changed, Me: &model.Me{Rows: slices.Repeat([]model.Row{row}, rows)}}}
+	notice := func(rows int) *protocol.Noticed {
+		return &protocol.Noticed{Notice: model.Notice{Kind: model.Changed, Me: &model.Me{Rows: slices.Repeat([]model.Row{row}, rows)}}}
 	}
 	require.Equal(t, notice(1000), through(t, notice(1000), 0))
 }
@@ -347,16 +348,16 @@ func refused(m actors.Message) bool {
 }
 
 func TestC3_invalid_messages(t *testing.T) {
-	placed := func(p *presence.Position) actors.Message { return &actors.Placed{Shown: actors.Shown{Exact: p}} }
+	placed := func(p *presence.Position) actors.Message { return &protocol.Placed{Shown: protocol.Shown{Exact: p}} }
 	for name, m := range map[string]actors.Message{
-		"beyond the pole":  &actors.Appear{At: geo.Point{Lat: 91e7}},
-		"nested point":     &actors.RoomChanged{Room: &model.Room{Spots: []model.Spot{{At: geo.Point{Lng: 181e7}}}}},
+		"beyond the pole":  &protocol.Appear{At: geo.Point{Lat: 91e7}},
+		"nested point":     &protocol.RoomChanged{Room: &model.Room{Spots: []model.Spot{{At: geo.Point{Lng: 181e7}}}}},
 		"infinite speed":   placed(&presence.Position{Speed: float32(math.Inf(1))}),
 		"negative lasts":   placed(&presence.Position{Lasts: -1}),
 		"quote in an id":   placed(&presence.Position{User: `a"b`}),
-		"nil in a list":    &actors.CrowdShown{Crowds: []*actors.Crowd{nil}},
-		"no room":          &actors.RoomChanged{},
-		"state is missing": &actors.News{News: &model.RoomNews{Event: model.RoomState}},
+		"nil in a list":    &protocol.CrowdShown{Crowds: []*protocol.Crowd{nil}},
+		"no room":          &protocol.RoomChanged{},
+		"state is missing": &protocol.News{News: &model.RoomNews{Event: model.RoomState}},
 	} {
 		require.True(t, refused(m), name)
 	}
@@ -365,12 +366,12 @@ func TestC3_invalid_messages(t *testing.T) {
 func TestC1_values_of_one_node_stay(t *testing.T) {
 	p := &presence.Position{User: "guest~1", TS: 42, Born: now - 100, Speed: presence.Unset()}
 	p.Encoded.Store(&[]byte{1})
-	got := through(t, &actors.Placed{Shown: actors.Shown{Exact: p}}, 5000).(*actors.Placed).Shown
+	got := through(t, &protocol.Placed{Shown: protocol.Shown{Exact: p}}, 5000).(*protocol.Placed).Shown
 	require.Nil(t, got.Area)
 	require.Nil(t, got.Exact.Encoded.Load())
 	require.True(t, math.IsNaN(float64(got.Exact.Speed)))
 	require.Equal(t, p.Born+5000, got.Exact.Born)
 	require.Equal(t, p.TS, got.Exact.TS)
-	require.Equal(t, &actors.Erased{}, through(t, &actors.Erased{Ask: 3}, 0))
-	require.Equal(t, &actors.Quit{}, through(t, &actors.Quit{Ask: 3}, 0))
+	require.Equal(t, &protocol.Erased{}, through(t, &protocol.Erased{Ask: 3}, 0))
+	require.Equal(t, &protocol.Quit{}, through(t, &protocol.Quit{Ask: 3}, 0))
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -22,7 +24,7 @@ import (
 type loop struct {
 	courier *Courier
 	batches [][]byte
-	got     []actors.Delivery
+	got     []transit.Delivery
 	losses  int
 }
 
@@ -33,7 +35,7 @@ func withLoop(t *testing.T, test func(t *testing.T, l *loop)) {
 func newLoop(t *testing.T, cfg Config) *loop {
 	l := &loop{}
 	var err error
-	l.courier, err = Open(cfg, func(d actors.Delivery) { l.got = append(l.got, d) }, nil)
+	l.courier, err = Open(cfg, func(d transit.Delivery) { l.got = append(l.got, d) }, nil)
 	require.NoError(t, err)
 	l.courier.Use(l)
 	t.Cleanup(func() { l.courier.Close(context.Background()) })
@@ -51,7 +53,7 @@ func (l *loop) Lost(with mesh.Node) {
 }
 
 // pack returns the batches that carry some deliveries.
-func (l *loop) pack(all ...actors.Delivery) [][]byte {
+func (l *loop) pack(all ...transit.Delivery) [][]byte {
 	l.batches, all = nil, slices.Clone(all)
 	for i := range all {
 		all[i].To.Node = 1
@@ -63,7 +65,7 @@ func (l *loop) pack(all ...actors.Delivery) [][]byte {
 }
 
 // unpack returns what some batches deliver.
-func (l *loop) unpack(batches [][]byte) []actors.Delivery {
+func (l *loop) unpack(batches [][]byte) []transit.Delivery {
 	l.got = nil
 	for _, b := range batches {
 		l.courier.Receive(1, b)
@@ -75,14 +77,14 @@ func (l *loop) unpack(batches [][]byte) []actors.Delivery {
 
 func TestC1_any_actor_is_reached_in_order(t *testing.T) {
 	withLoop(t, func(t *testing.T, l *loop) {
-		m := &actors.Estranged{Mine: true}
-		all := []actors.Delivery{
-			{To: actors.User(presence.FirstGuest + 5), Message: m},
-			{To: actors.User(5), Message: m},
-			{To: actors.Room(5), Message: m},
-			{To: actors.Room(5), Message: m, Start: true},
-			{To: actors.AllRooms, Message: m},
-			{To: actors.Cell(math.MaxUint64), Message: m},
+		m := &protocol.Estranged{Mine: true}
+		all := []transit.Delivery{
+			{To: protocol.User(presence.FirstGuest + 5), Message: m},
+			{To: protocol.User(5), Message: m},
+			{To: protocol.Room(5), Message: m},
+			{To: protocol.Room(5), Message: m, Start: true},
+			{To: protocol.AllRooms, Message: m},
+			{To: protocol.Cell(math.MaxUint64), Message: m},
 		}
 		require.Equal(t, all, l.unpack(l.pack(all...)))
 	})
@@ -105,10 +107,10 @@ func TestC9_the_receiver_stamps_the_node(t *testing.T) {
 }
 
 // audience returns the deliveries of one message to count users.
-func audience(first, count presence.UserID) (all []actors.Delivery) {
-	m := &actors.Estranged{}
+func audience(first, count presence.UserID) (all []transit.Delivery) {
+	m := &protocol.Estranged{}
 	for id := range count {
-		all = append(all, actors.Delivery{To: actors.User(first + 1000*id), Message: m})
+		all = append(all, transit.Delivery{To: protocol.User(first + 1000*id), Message: m})
 	}
 	return all
 }
@@ -116,7 +118,7 @@ func audience(first, count presence.UserID) (all []actors.Delivery) {
 func TestC5_repeated_recipients_cross_once(t *testing.T) {
 	withLoop(t, func(t *testing.T, l *loop) {
 		var sizes []int
-		for _, all := range [][]actors.Delivery{audience(1, 10), audience(1, 1000)} {
+		for _, all := range [][]transit.Delivery{audience(1, 10), audience(1, 1000)} {
 			require.Equal(t, all, l.unpack(l.pack(all...)))
 			again := l.pack(all...)
 			require.Equal(t, all, l.unpack(again))
@@ -145,14 +147,14 @@ func TestC8_a_lost_list_reaches_nobody_else(t *testing.T) {
 	})
 }
 
-func signalOf(size int, fill byte) actors.Delivery {
+func signalOf(size int, fill byte) transit.Delivery {
 	news := &model.RoomNews{Event: model.RoomSignal, Data: bytes.Repeat([]byte{fill}, size)}
-	return actors.Delivery{To: actors.User(1), Message: &actors.News{News: news}}
+	return transit.Delivery{To: protocol.User(1), Message: &protocol.News{News: news}}
 }
 
 func TestC8_large_messages(t *testing.T) {
 	withLoop(t, func(t *testing.T, l *loop) {
-		all := []actors.Delivery{signalOf(1, 1), signalOf(70<<10, 2), signalOf(200<<10, 3), signalOf(600<<10, 4), signalOf(600<<10, 5), signalOf(1, 6)}
+		all := []transit.Delivery{signalOf(1, 1), signalOf(70<<10, 2), signalOf(200<<10, 3), signalOf(600<<10, 4), signalOf(600<<10, 5), signalOf(1, 6)}
 		batches := l.pack(all...)
 		for _, b := range batches {
 			require.LessOrEqual(t, len(b), batchSize)
@@ -160,7 +162,7 @@ func TestC8_large_messages(t *testing.T) {
 		got := l.unpack(batches)
 		require.Len(t, got, len(all))
 		for i := range all {
-			require.True(t, bytes.Equal(all[i].Message.(*actors.News).News.Data, got[i].Message.(*actors.News).News.Data), i)
+			require.True(t, bytes.Equal(all[i].Message.(*protocol.News).News.Data, got[i].Message.(*protocol.News).News.Data), i)
 		}
 		require.Zero(t, l.losses)
 
@@ -178,7 +180,7 @@ func TestC8_large_messages(t *testing.T) {
 func FuzzLink(f *testing.F) {
 	var lists sentLists
 	item := func() []byte {
-		return appendItem(nil, now, envelope{message: &actors.Resync{}, kind: actors.RoomKind}, make([]uint64, shortestList), &lists)
+		return appendItem(nil, now, envelope{message: &protocol.Resync{}, kind: protocol.RoomKind}, make([]uint64, shortestList), &lists)
 	}
 	f.Add(item(), item())
 	for fragment := range fragments(appendFor(nil, now, []presence.UserID{1}, says(1, 1))) {
@@ -198,7 +200,7 @@ func FuzzLink(f *testing.F) {
 func TestC7_only_a_message_after_a_recent_batch_waits(t *testing.T) {
 	withLoop(t, func(t *testing.T, l *loop) {
 		send := func() int64 {
-			l.courier.Send([]actors.Delivery{{To: actors.Address{Kind: actors.UserKind, Node: 1, ID: 5}, Message: &actors.Estranged{}}})
+			l.courier.Send([]transit.Delivery{{To: actors.Address{Kind: protocol.UserKind, Node: 1, ID: 5}, Message: &protocol.Estranged{}}})
 			synctest.Wait()
 			return l.courier.Traffic(1).Sent
 		}

@@ -2,6 +2,7 @@ package courier
 
 import (
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -12,9 +13,9 @@ import (
 func appendMessage(b []byte, now presence.Micros, m actors.Message) (_ []byte, ok bool) {
 	f := fields{b: b[:cap(b)], at: len(b), now: now}
 	switch m := m.(type) {
-	case *actors.Told:
+	case *protocol.Told:
 		told(&f, m)
-	case *actors.Hello:
+	case *protocol.Hello:
 		hello(&f, m)
 	case *packed:
 		return append(b, m.body...), true
@@ -29,11 +30,11 @@ func readMessage(b []byte, number byte, from mesh.Node, now presence.Micros) (_ 
 	f := fields{b: b, reading: true, now: now}
 	switch number {
 	case toldType:
-		m := &actors.Told{Node: from}
+		m := &protocol.Told{Node: from}
 		told(&f, m)
 		return m, !f.bad
 	case helloType:
-		m := &actors.Hello{Told: &actors.Told{Node: from}}
+		m := &protocol.Hello{Told: &protocol.Told{Node: from}}
 		hello(&f, m)
 		return m, !f.bad
 	}
@@ -41,7 +42,7 @@ func readMessage(b []byte, number byte, from mesh.Node, now presence.Micros) (_ 
 	return m, readCBOR(b, from, now, m)
 }
 
-func hello(f *fields, m *actors.Hello) {
+func hello(f *fields, m *protocol.Hello) {
 	share(f, &m.Share)
 	word(f, &m.Rev)
 	word(f, &m.AsOf)
@@ -49,14 +50,14 @@ func hello(f *fields, m *actors.Hello) {
 }
 
 // told goes through all fields of m. A new field goes last, after always.
-func told(f *fields, m *actors.Told) {
+func told(f *fields, m *protocol.Told) {
 	p := m.Position
 	if p == nil {
 		p = new(presence.Position)
 	}
 	user(f, &m.From)
 	word(f, &m.Version)
-	choice(f, &m.Kind, actors.SignedOff)
+	choice(f, &m.Kind, protocol.SignedOff)
 	flag(f, &m.Follows)
 	flag(f, &m.Answer)
 	flag(f, &m.Unconfirmed)
@@ -77,8 +78,8 @@ func told(f *fields, m *actors.Told) {
 	f.bad = f.bad || p.Lasts < 0 || p.Lasts > model.LongestLasts
 	f.always()
 	flag(f, &m.Resumed)
-	choice(f, &m.Grace, actors.GraceOver)
-	if f.reading && m.Kind == actors.AtPosition {
+	choice(f, &m.Grace, protocol.GraceOver)
+	if f.reading && m.Kind == protocol.AtPosition {
 		m.Position = p
 	}
 }

@@ -8,7 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/testkit/clustertest"
@@ -34,7 +35,7 @@ func TestC6_losses_on_the_way(t *testing.T) {
 		var a, b end
 		for node, e := range map[mesh.Node]*end{1: &a, 2: &b} {
 			var err error
-			e.Courier, err = Open(Default(), func(d actors.Delivery) { e.got = append(e.got, heard{presence.UserID(d.To.ID), d.Message}) }, nil)
+			e.Courier, err = Open(Default(), func(d transit.Delivery) { e.got = append(e.got, heard{presence.UserID(d.To.ID), d.Message}) }, nil)
 			require.NoError(t, err)
 			e.Use(net.Open(node, e))
 		}
@@ -57,7 +58,7 @@ func TestC6_losses_on_the_way(t *testing.T) {
 		require.Equal(t, []int{2, 2}, []int{a.resyncs, b.resyncs})
 		send(3)
 		net.Deliver(way)
-		require.Equal(t, model.Version(3), b.got[1].msg.(*actors.Told).Version)
+		require.Equal(t, model.Version(3), b.got[1].msg.(*protocol.Told).Version)
 		require.Equal(t, []int{2, 2}, []int{a.resyncs, b.resyncs})
 		net.Kill(2)
 		send(4)

@@ -3,7 +3,7 @@ package courier
 import (
 	"reflect"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 )
 
 // parcel is one message and whom it is for: the next n of the outbox's ids.
@@ -57,11 +57,11 @@ func (o *outbox) thin() (dropped int) {
 		one := o.parcels[i]
 		ids := o.ids[end-one.n : end]
 		end -= one.n
-		told, _ := one.message.(*actors.Told)
+		told, _ := one.message.(*protocol.Told)
 		for k := len(ids) - 1; k >= 0; k-- {
 			if told != nil {
 				key := pair{uint64(told.From), ids[k]}
-				if _, ok := newer[key]; ok && told.Kind == actors.AtPosition && !told.Answer {
+				if _, ok := newer[key]; ok && told.Kind == protocol.AtPosition && !told.Answer {
 					one.n--
 					continue
 				}

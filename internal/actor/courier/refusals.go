@@ -5,6 +5,7 @@ import (
 	"reflect"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 )
 
@@ -12,8 +13,8 @@ import (
 const appBytes = 64 << 20
 
 // Offer is Send for one message. It returns the failure of a message that it refuses, as in
-// actors.Response, instead of reporting it.
-func (c *Courier) Offer(d actors.Delivery) (failure uint8) {
+// transit.Response, instead of reporting it.
+func (c *Courier) Offer(d transit.Delivery) (failure uint8) {
 	defer c.dispatch(d)
 	return c.offer(d, new(encodings))
 }
@@ -26,7 +27,7 @@ type encodings [8]struct {
 }
 
 // offer encodes a message in the sender's goroutine, where a slow one delays nobody else, and queues it.
-func (c *Courier) offer(d actors.Delivery, recent *encodings) (failure uint8) {
+func (c *Courier) offer(d transit.Delivery, recent *encodings) (failure uint8) {
 	m, to := d.Message, d.To.Node
 	last := &recent[int(to)%len(recent)]
 	p := last.packed
@@ -36,31 +37,31 @@ func (c *Courier) offer(d actors.Delivery, recent *encodings) (failure uint8) {
 	why := homely
 	switch {
 	case p == nil:
-		failure = actors.FailedType
+		failure = transit.FailedType
 	case len(p.body) > maxItem-usualMessage:
-		why, failure = tooLarge, actors.FailedSize
+		why, failure = tooLarge, transit.FailedSize
 	default:
 		if reflect.TypeOf(m).Kind() == reflect.Pointer && len(p.body) < maxItem/2 { // with room for many recipients
 			last.to, last.message, last.packed = to, m, p
 		}
-		if failure = c.queuePacked(d, p); failure == actors.FailedBusy {
+		if failure = c.queuePacked(d, p); failure == transit.FailedBusy {
 			why = tooMany
 		}
 	}
 	if failure != 0 {
 		c.metrics.drop(why, 1)
 	}
-	if failure != 0 && failure != actors.FailedClosed {
+	if failure != 0 && failure != transit.FailedClosed {
 		c.logDrop(to, why, fmt.Sprintf("%T", content(m)))
 	}
 	return failure
 }
 
-func (c *Courier) queuePacked(d actors.Delivery, p *packed) (failure uint8) {
+func (c *Courier) queuePacked(d transit.Delivery, p *packed) (failure uint8) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
-		return actors.FailedClosed
+		return transit.FailedClosed
 	}
 	e := envelope{message: p, kind: d.To.Kind, start: d.Start}
 	if !ofApp(d) {
@@ -70,12 +71,12 @@ func (c *Courier) queuePacked(d actors.Delivery, p *packed) (failure uint8) {
 	n := c.nodeLocked(d.To.Node)
 	l, bound := &n.app, c.cfg.Most/4
 	waits := len(l.waiting.ids)
-	switch _, bounce := d.Message.(*actors.Bounce); {
+	switch _, bounce := d.Message.(*transit.Bounce); {
 	case bounce && waits >= 2*bound:
-		return actors.FailedBusy
+		return transit.FailedBusy
 	case bounce:
 	case !essential(d.Message) && (waits >= bound || l.waiting.bytes >= appBytes):
-		return actors.FailedBusy
+		return transit.FailedBusy
 	case waits >= c.cfg.Most:
 		c.abandon(d.To.Node, n, l)
 	}
@@ -89,13 +90,13 @@ func (c *Courier) queuePacked(d actors.Delivery, p *packed) (failure uint8) {
 }
 
 // ofApp reports whether a delivery belongs to the application's lane.
-func ofApp(d actors.Delivery) bool {
+func ofApp(d transit.Delivery) bool {
 	switch m := d.Message.(type) {
-	case *actors.Question:
+	case *transit.Question:
 		return d.To.Kind >= actors.FirstAppKind
-	case *actors.Response:
+	case *transit.Response:
 		return max(d.To.Kind, m.Kind) >= actors.FirstAppKind
-	case *actors.Tracked:
+	case *transit.Tracked:
 		d.Message = m.Message
 	}
 	return d.To.Kind >= actors.FirstAppKind || typeOf(d.Message) == 0
@@ -104,9 +105,9 @@ func ofApp(d actors.Delivery) bool {
 // essential reports whether refusing m would leave a monitor or an Ask open.
 func essential(m actors.Message) bool {
 	switch m.(type) {
-	case *actors.Watch, *actors.Down:
+	case *transit.Watch, *actors.Down:
 		return true
-	case *actors.Question, *actors.Response:
+	case *transit.Question, *transit.Response:
 		return content(m) == nil
 	}
 	return false
@@ -114,15 +115,15 @@ func essential(m actors.Message) bool {
 
 // refuse tells the asker or the tracking sender of a message why it does not arrive. Either end
 // of the link calls it, with the addresses as it sees them.
-func (c *Courier) refuse(d actors.Delivery, failure uint8) {
-	var notice actors.Delivery
+func (c *Courier) refuse(d transit.Delivery, failure uint8) {
+	var notice transit.Delivery
 	ok := true
 	switch m := d.Message.(type) {
-	case *actors.Question:
-		notice = actors.Delivery{To: actors.Address{Node: m.Node}, Message: &actors.Response{Ask: m.Ask, Kind: d.To.Kind, Failure: failure}}
-	case *actors.Response:
-		notice = actors.Delivery{To: d.To, Message: &actors.Response{Ask: m.Ask, Kind: m.Kind, Failure: failure}}
-	case *actors.Tracked:
+	case *transit.Question:
+		notice = transit.Delivery{To: actors.Address{Node: m.Node}, Message: &transit.Response{Ask: m.Ask, Kind: d.To.Kind, Failure: failure}}
+	case *transit.Response:
+		notice = transit.Delivery{To: d.To, Message: &transit.Response{Ask: m.Ask, Kind: m.Kind, Failure: failure}}
+	case *transit.Tracked:
 		notice, ok = m.Bounce(d.To, failure)
 	default:
 		return

@@ -4,6 +4,8 @@ import (
 	"reflect"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -13,52 +15,52 @@ import (
 // field is never renamed. Fields may be added.
 var messageTypes = [256]actors.Message{
 	// Friends and accounts.
-	toldType:  (*actors.Told)(nil),
-	2:         (*actors.FriendChanged)(nil),
-	3:         (*actors.ShareChanged)(nil),
-	4:         (*actors.Noticed)(nil),
-	5:         (*actors.Erased)(nil),
-	6:         (*actors.Resync)(nil),
-	helloType: (*actors.Hello)(nil),
-	8:         (*actors.Superseded)(nil),
-	15:        (*actors.Subscribe)(nil),
-	16:        (*actors.Subscribed)(nil),
-	17:        (*actors.Displaced)(nil),
+	toldType:  (*protocol.Told)(nil),
+	2:         (*protocol.FriendChanged)(nil),
+	3:         (*protocol.ShareChanged)(nil),
+	4:         (*protocol.Noticed)(nil),
+	5:         (*protocol.Erased)(nil),
+	6:         (*protocol.Resync)(nil),
+	helloType: (*protocol.Hello)(nil),
+	8:         (*protocol.Superseded)(nil),
+	15:        (*protocol.Subscribe)(nil),
+	16:        (*protocol.Subscribed)(nil),
+	17:        (*protocol.Displaced)(nil),
 
 	// Strangers.
-	20: (*actors.SeeStrangers)(nil),
-	21: (*actors.Estranged)(nil),
-	22: (*actors.Appear)(nil),
-	23: (*actors.Disappear)(nil),
-	24: (*actors.ShowCrowd)(nil),
-	25: (*actors.CrowdShown)(nil),
+	20: (*protocol.SeeStrangers)(nil),
+	21: (*protocol.Estranged)(nil),
+	22: (*protocol.Appear)(nil),
+	23: (*protocol.Disappear)(nil),
+	24: (*protocol.ShowCrowd)(nil),
+	25: (*protocol.CrowdShown)(nil),
 
 	// Rooms.
-	30: (*actors.Join)(nil),
-	31: (*actors.Quit)(nil),
-	32: (*actors.HideIn)(nil),
-	33: (*actors.News)(nil),
-	34: (*actors.Enter)(nil),
-	35: (*actors.Placed)(nil),
-	36: (*actors.CurbsChanged)(nil),
-	37: (*actors.Part)(nil),
-	38: (*actors.Forget)(nil),
-	39: (*actors.RoomChanged)(nil),
-	40: (*actors.CloseRoom)(nil),
-	41: (*actors.Greet)(nil),
-	42: (*actors.Say)(nil),
-	43: (*actors.Signal)(nil),
-	44: (*actors.Seated)(nil),
-	45: (*actors.Answered)(nil),
-	46: (*actors.StaysChanged)(nil),
-	49: (*actors.Withdrawn)(nil),
+	30: (*protocol.Join)(nil),
+	31: (*protocol.Quit)(nil),
+	32: (*protocol.HideIn)(nil),
+	33: (*protocol.News)(nil),
+	34: (*protocol.Enter)(nil),
+	35: (*protocol.Placed)(nil),
+	36: (*protocol.CurbsChanged)(nil),
+	37: (*protocol.Part)(nil),
+	38: (*protocol.Forget)(nil),
+	39: (*protocol.RoomChanged)(nil),
+	40: (*protocol.CloseRoom)(nil),
+	41: (*protocol.Greet)(nil),
+	42: (*protocol.Say)(nil),
+	43: (*protocol.Signal)(nil),
+	44: (*protocol.Seated)(nil),
+	45: (*protocol.Answered)(nil),
+	46: (*protocol.StaysChanged)(nil),
+	49: (*protocol.Withdrawn)(nil),
 
 	// Monitors.
-	60: (*actors.Watch)(nil),
+	60: (*transit.Watch)(nil),
 	61: (*actors.Down)(nil),
 
 	// 62 to 65 are in apptypes.go.
-	66: (*actors.Bounce)(nil),
+	66: (*transit.Bounce)(nil),
 }
 
 // The item types that are not encoded as CBOR.
@@ -83,7 +85,7 @@ var enumerations = lastValues(
 	presence.OwnerRole,
 	model.AbsentChanged,
 	presence.WhyEnded,
-	actors.NotNow,
+	protocol.NotNow,
 	actors.NoConnection,
 )
 
@@ -108,7 +110,7 @@ var typeNumbers = func() map[reflect.Type]byte {
 // typeOf returns the number of m's type, or 0 if it is not in the table.
 func typeOf(m actors.Message) byte {
 	switch m := m.(type) {
-	case *actors.Told: // most of the traffic skips the map
+	case *protocol.Told: // most of the traffic skips the map
 		return toldType
 	case *packed:
 		return m.number

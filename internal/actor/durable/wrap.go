@@ -7,6 +7,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/life/calls"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -65,9 +66,9 @@ type letter struct {
 	message actors.Message
 }
 
-// Release implements actors.Releaser.
+// Release implements scratch.Releaser.
 func (w *wrapper) Release() {
-	if r, ok := w.core.(actors.Releaser); ok {
+	if r, ok := w.core.(scratch.Releaser); ok {
 		r.Release()
 	}
 }

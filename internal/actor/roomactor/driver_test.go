@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life/calls"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -91,7 +92,7 @@ func (b *bench) room(m actors.Message) {
 
 type posted struct {
 	actors.Msg
-	why actors.Refusal
+	why protocol.Refusal
 }
 
 // store answers the pending call, and returns it.
@@ -125,7 +126,7 @@ func (b *bench) run() {
 		b.actor.Step(b.now, m.Message, &out)
 		for _, e := range out.Effects {
 			switch {
-			case e.Kind == actors.Send && e.To == actors.Room(1):
+			case e.Kind == actors.Send && e.To == protocol.Room(1):
 				b.room(e.Message)
 			case e.Kind == actors.Reply:
 				b.replies = append(b.replies, e.Value)
@@ -180,7 +181,7 @@ func TestD3_DeadlineOutlastsItsSend(t *testing.T) {
 		}
 	}
 	b.run()
-	b.room(posted{why: actors.NotNow})
+	b.room(posted{why: protocol.NotNow})
 	b.wait(time.Second)
 	require.Empty(t, b.calls)
 	require.Equal(t, b.posts[0], b.posts[1], "a retry has the same key")

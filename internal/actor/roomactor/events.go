@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -67,12 +68,12 @@ func said(m *presence.RoomMessage) actors.RoomEvent {
 }
 
 // Signal queues a signal. It refuses one that could make the queue overflow.
-func (s *events) Signal(now presence.Millis, from presence.PublicID, data []byte) actors.Refusal {
+func (s *events) Signal(now presence.Millis, from presence.PublicID, data []byte) protocol.Refusal {
 	if s.queued > maxQueued/2 {
-		return actors.NotNow
+		return protocol.NotNow
 	}
 	s.push(&entry{RoomEvent: actors.RoomEvent{Type: actors.PeerSignalled, User: from, Data: data}, at: now})
-	return actors.NotRefused
+	return protocol.NotRefused
 }
 
 func (s *events) push(e *entry) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -143,11 +144,11 @@ func (d *Driver) onLoaded(l Loaded) {
 }
 
 // Posted ends an attempt of Room.Post. NotNow repeats it later.
-func (d *Driver) Posted(now time.Time, why actors.Refusal, out *actors.Outbox) {
+func (d *Driver) Posted(now time.Time, why protocol.Refusal, out *actors.Outbox) {
 	switch why {
-	case actors.NotRefused:
+	case protocol.NotRefused:
 		d.finish(millis(now), nil, out)
-	case actors.NotThere:
+	case protocol.NotThere:
 		d.finish(millis(now), actors.ErrNoPeer, out)
 	default:
 		d.active, d.retryAt = false, millis(now)+retryAfter

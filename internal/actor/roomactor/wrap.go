@@ -9,6 +9,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life/calls"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/sys/stack"
 	"github.com/kith-nearby/kith/presence"
@@ -60,10 +62,10 @@ type step struct {
 	failed   bool  // a Fault was reported
 }
 
-// Release implements actors.Releaser.
+// Release implements scratch.Releaser.
 func (w *wrapper) Release() {
 	w.owe(-w.owed)
-	if r, ok := w.core.(actors.Releaser); ok {
+	if r, ok := w.core.(scratch.Releaser); ok {
 		r.Release()
 	}
 }
@@ -93,7 +95,7 @@ func (w *wrapper) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		w.lastStep(now, last, out)
 		return
 	}
-	room := actors.Room(model.RoomKey(out.Self.ID))
+	room := protocol.Room(model.RoomKey(out.Self.ID))
 	d, fromRoom := m.(*delivery)
 	if fromRoom && w.permit == nil {
 		w.permit, w.vitals = d.permit, d.permit.vitals

@@ -14,8 +14,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/actor/durable"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
 	"github.com/kith-nearby/kith/internal/domain/storedactor"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/node/peer"
@@ -48,7 +48,7 @@ const (
 type Service struct {
 	Store Store
 	Kinds map[string]actors.Kind // the durable kinds of this node, by name
-	Host  *host.Host
+	Host  *hosting.Host
 	Now   func() time.Time
 	Log   *slog.Logger
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/backlog"
@@ -100,7 +100,7 @@ func (r *Recorder) queueOf(o *model.Observation) *Queue {
 // Connect lets the users' actors read their lists and record observations.
 func (r *Recorder) Connect(services *host.Services) {
 	host.HandleCast(services, r.add)
-	host.HandleCall(services, func(ctx context.Context, m actors.ReadWatchlist) (*model.Watchlist, error) {
+	host.HandleCall(services, func(ctx context.Context, m protocol.ReadWatchlist) (*model.Watchlist, error) {
 		return r.c.Store.Watchlist(ctx, m.User)
 	})
 }

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/routing"
@@ -56,7 +58,7 @@ type Database interface {
 type Service struct {
 	*Recorder
 	Store Database
-	Host  *host.Host
+	Host  *hosting.Host
 	// Visible returns a user's view, with the far list if there is one.
 	Visible func(context.Context, presence.UserID) ([]model.Near, error)
 	// InspectAll is that of account.Accounts.
@@ -65,7 +67,7 @@ type Service struct {
 	Screen func(*model.Batch) *model.Batch
 
 	users   *user.Config
-	loader  host.Loader
+	loader  builtin.Loader
 	router  *routing.Router // nil = there are no other nodes
 	repairs *repairs
 }
@@ -79,16 +81,16 @@ func (s Service) stored(ctx context.Context, err error) error {
 }
 
 // position asks the user's actor on this node. sent may be nil.
-func (s Service) position(ctx context.Context, user presence.UserID, sent *model.Fix, wait time.Duration) actors.OwnPosition {
-	p := actors.OwnPosition{Outdated: true}
+func (s Service) position(ctx context.Context, user presence.UserID, sent *model.Fix, wait time.Duration) protocol.OwnPosition {
+	p := protocol.OwnPosition{Outdated: true}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for {
-		answer, err := s.Host.Ask(ctx, actors.User(user), func(ask actors.Ask) actors.Message { return &actors.AskPosition{Ask: ask, Sent: sent} })
+		answer, err := s.Host.Ask(ctx, protocol.User(user), func(ask actors.Ask) actors.Message { return &protocol.AskPosition{Ask: ask, Sent: sent} })
 		if err != nil {
 			return p
 		}
-		if p, _ = answer.(actors.OwnPosition); !p.Loading || !task.Pause(ctx, 10*time.Millisecond) {
+		if p, _ = answer.(protocol.OwnPosition); !p.Loading || !task.Pause(ctx, 10*time.Millisecond) {
 			return p
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/actor/sosnotice"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/work/task"
@@ -55,7 +56,7 @@ func (s Service) locate(ctx context.Context, o *model.Observation, fixes []model
 // PressSOS implements ports.SOS.
 func (s Service) PressSOS(ctx context.Context, user presence.UserID, device model.DeviceID, fixes ...model.Fix) (friends, reachable int, err error) {
 	if device != "" {
-		s.Host.Send(actors.User(user), &actors.TakeLead{Device: device, SOS: true})
+		s.Host.Send(protocol.User(user), &protocol.TakeLead{Device: device, SOS: true})
 	}
 	o := &model.Observation{Kind: model.SOSAlert, User: user, On: true, Device: device}
 	if friends, err = s.setSOS(ctx, o, fixes); err != nil {
@@ -126,7 +127,7 @@ func (s Service) ActiveSOS(ctx context.Context, user presence.UserID) ([]model.A
 func (s Service) withNewerDots(ctx context.Context, viewer presence.UserID, stored []model.Alert) []model.Alert {
 	ctx, cancel := context.WithTimeout(ctx, sosWait)
 	defer cancel()
-	answer, _ := s.Host.Ask(ctx, actors.User(viewer), func(ask actors.Ask) actors.Message { return &sosnotice.Revise{Ask: ask, Calls: stored} })
+	answer, _ := s.Host.Ask(ctx, protocol.User(viewer), func(ask actors.Ask) actors.Message { return &sosnotice.Revise{Ask: ask, Calls: stored} })
 	if revised, ok := answer.([]model.Alert); ok {
 		return revised
 	}

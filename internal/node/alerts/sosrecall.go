@@ -6,9 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/routing"
 	"github.com/kith-nearby/kith/internal/store"
@@ -28,7 +29,7 @@ const (
 var recalledPeriods = []time.Duration{2 * time.Minute, 20 * time.Minute, 3 * time.Hour}
 
 // Connect is that of the Recorder. It also takes what the users' actors are started with.
-func (s *Service) Connect(services *host.Services, users *user.Config, loader host.Loader) {
+func (s *Service) Connect(services *host.Services, users *user.Config, loader builtin.Loader) {
 	s.Recorder.Connect(services)
 	s.users, s.loader, s.repairs = users, loader, new(repairs)
 }
@@ -38,7 +39,7 @@ func (s *Service) Join(router *routing.Router) { s.router = router }
 
 // recall reads what user.RecallPosition needs, and returns its answer. After an error, that is
 // the best answer without the data that could not be read.
-func (s Service) recall(ctx context.Context, id presence.UserID, sender model.DeviceID, sent *model.Fix) (_ actors.OwnPosition, err error) {
+func (s Service) recall(ctx context.Context, id presence.UserID, sender model.DeviceID, sent *model.Fix) (_ protocol.OwnPosition, err error) {
 	defer func() { // no supervisor runs this Core, and its panic must stop neither the SOS nor the node
 		if recover() != nil {
 			err = fmt.Errorf("panic in %s", stack.OfPanic())

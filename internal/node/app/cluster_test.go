@@ -16,6 +16,8 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/courier"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/work/task"
@@ -169,10 +171,10 @@ func (p *member) open(t *testing.T, types map[string]any) {
 	p.app.Fence(func() time.Time { return *p.lapse.Load() })
 	way := p.app.Courier()
 
-	p.courier, err = courier.Open(way, func(d actors.Delivery) { p.Deliver(d) }, nil)
+	p.courier, err = courier.Open(way, func(d transit.Delivery) { p.Deliver(d) }, nil)
 	require.NoError(t, err)
 	p.courier.Use(link{p})
-	specs := append(p.app.Specs(), host.Spec{Kind: actors.RoomKind, New: newWorker}, host.Spec{Kind: sender.Kind, New: newWorker})
+	specs := append(p.app.Specs(), host.Spec{Kind: protocol.RoomKind, New: newWorker}, host.Spec{Kind: sender.Kind, New: newWorker})
 	p.Host, err = host.Open(host.Default(), host.Ports{Remote: p.courier}, specs, nil, nil)
 	require.NoError(t, err)
 	t.Cleanup(func() {
@@ -182,8 +184,8 @@ func (p *member) open(t *testing.T, types map[string]any) {
 }
 
 var (
-	sender = actors.Address{Kind: 99, ID: 1}                       // a local actor of the application
-	room   = actors.Address{Kind: actors.RoomKind, Node: 1, ID: 1} // a built-in actor on the other node
+	sender = actors.Address{Kind: 99, ID: 1}                         // a local actor of the application
+	room   = actors.Address{Kind: protocol.RoomKind, Node: 1, ID: 1} // a built-in actor on the other node
 )
 
 func inBothPlacements(t *testing.T, test func(t *testing.T, a, b *member, kind actors.Kind)) {
@@ -226,14 +228,14 @@ func TestR6_AFloodDisplacesNothingFromTheLinksQueue(t *testing.T) {
 		to, resume := actors.Address{Kind: workerKind, ID: 1}, a.stall()
 		defer resume()
 		for range 2 { // the link holds the first, and the second waits
-			a.Start(room, &actors.Resync{})
+			a.Start(room, &protocol.Resync{})
 			time.Sleep(time.Second)
 		}
-		flood := &actors.Resync{}
+		flood := &protocol.Resync{}
 		for range courier.Default().Most {
 			a.Send(to, flood)
 		}
-		require.ErrorIs(t, a.Post(actors.Delivery{To: to, Message: order{}}), host.ErrBusy)
+		require.ErrorIs(t, a.Post(transit.Delivery{To: to, Message: order{}}), host.ErrBusy)
 		require.ErrorIs(t, a.ask(to, order{}), host.ErrBusy)
 		a.Start(sender, script{run: func(out *actors.Outbox) { out.Monitor(to) }})
 		synctest.Wait()
@@ -266,7 +268,7 @@ func TestR9_AMessageFailsAlone(t *testing.T) {
 		require.ErrorIs(t, b.ask(actors.Address{Kind: sender.Kind, Node: 1, ID: 1}, order{Do: "novelty"}), host.ErrMessageType, "b cannot decode it")
 		require.ErrorIs(t, a.ask(to, order{Data: make([]byte, huge)}), host.ErrTooLarge)
 		require.ErrorIs(t, a.ask(to, order{Answer: huge}), host.ErrTooLarge)
-		require.ErrorIs(t, a.Post(actors.Delivery{To: to, Message: order{Data: make([]byte, huge)}}), host.ErrTooLarge)
+		require.ErrorIs(t, a.Post(transit.Delivery{To: to, Message: order{Data: make([]byte, huge)}}), host.ErrTooLarge)
 		require.NoError(t, a.ask(to, order{Answer: 1 << 20}))
 
 		absent := actors.Address{Kind: workerKind, Node: 1, ID: 2}

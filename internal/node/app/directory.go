@@ -50,7 +50,7 @@ type looker struct {
 	done func(error)
 }
 
-// Owner implements host.Placer. A room starts its actor on its own node.
+// Owner implements port.Placer. A room starts its actor on its own node.
 func (*directory) Owner(uint64) mesh.Node { return 0 }
 
 // Find implements life.Directory.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
@@ -96,7 +97,7 @@ func (r *Rooms) InspectActor(ctx context.Context, room *model.Room) (info ports.
 	}
 	ctx, cancel := context.WithTimeout(ctx, inquiryTimeout)
 	defer cancel()
-	to := actors.Room(room.Key)
+	to := protocol.Room(room.Key)
 	if r.Owner != nil {
 		to.Node, _ = r.Owner(ctx, room.ID) // without Redis, only this node is asked
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/node/membership"
 )
 
@@ -79,7 +80,7 @@ func (k *Kind) label() membership.Kind {
 
 func builtin(name string) bool {
 	for kind := range actors.FirstAppKind {
-		if kind.String() == name {
+		if protocol.KindName(kind) == name {
 			return true
 		}
 	}

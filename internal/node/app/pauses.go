@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 )
 
 // pauses knows whether other nodes may have taken this node's actors while it stood still (A6).
@@ -54,8 +55,8 @@ func (p *pauses) settle(ctx context.Context, h *host.Host) {
 		if !m.Here() {
 			continue
 		}
-		nobody := actors.Address{Kind: actors.UserKind, Node: m.Node}
-		_, err := h.Ask(ctx, nobody, func(actors.Ask) actors.Message { return &actors.Resync{} })
+		nobody := actors.Address{Kind: protocol.UserKind, Node: m.Node}
+		_, err := h.Ask(ctx, nobody, func(actors.Ask) actors.Message { return &protocol.Resync{} })
 		if !errors.Is(err, host.ErrNoActor) {
 			return
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/life/calls"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
 	"github.com/kith-nearby/kith/internal/mesh"
 )
 
@@ -36,7 +37,7 @@ func (p *placement) follow(v *cluster.View) {
 	p.ring.Store(ring)
 }
 
-// Owner implements host.Placer.
+// Owner implements port.Placer.
 func (p *placement) Owner(id uint64) mesh.Node {
 	ring := p.ring.Load()
 	if ring == nil {
@@ -51,7 +52,7 @@ func (p *placement) Owner(id uint64) mesh.Node {
 // Durable implements life.Durable.
 func (p *placement) Durable() bool { return p.durable }
 
-// Refuses implements host.Mover.
+// Refuses implements port.Mover.
 func (p *placement) Refuses(id uint64) bool {
 	refuses := p.Owner(id) != 0 || p.pauses.unsettled()
 	if refuses {
@@ -108,9 +109,9 @@ type placed struct {
 	begun     bool
 }
 
-// Release implements actors.Releaser.
+// Release implements scratch.Releaser.
 func (c *placed) Release() {
-	if r, ok := c.core.(actors.Releaser); ok {
+	if r, ok := c.core.(scratch.Releaser); ok {
 		r.Release()
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
@@ -163,7 +164,7 @@ func (r *Rooms) wakeDue(ctx context.Context, after model.RoomKey) (model.RoomKey
 
 // wake sends m to a room's owner, or starts the room here if there is none.
 func (r *Rooms) wake(ctx context.Context, key model.RoomKey, m *roomactor.Wake) (room actors.Address, err error) {
-	if room = actors.Room(key); r.Owner != nil {
+	if room = protocol.Room(key); r.Owner != nil {
 		room.Node, err = r.Owner(ctx, m.Room)
 	}
 	switch {
@@ -207,7 +208,7 @@ func (r *Rooms) inquire(ctx context.Context, id presence.RoomID, by presence.Use
 
 // confirm asks a room whether its actor runs at an address. The room answers from memory.
 func (r *Rooms) confirm(ctx context.Context, id presence.RoomID, actor actors.Address) error {
-	room := actors.Address{Kind: actors.RoomKind, Node: actor.Node, ID: actor.ID}
+	room := actors.Address{Kind: protocol.RoomKind, Node: actor.Node, ID: actor.ID}
 	running, err := r.host().Ask(ctx, room, func(actors.Ask) actors.Message { return &roomactor.Wake{Room: id} })
 	ownerHasLeft := room.Node != 0 && errors.Is(err, host.ErrClosed)
 	if ownerHasLeft || err == nil && running != true {

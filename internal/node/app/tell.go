@@ -8,6 +8,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 // Tell implements node.Node.Tell.
@@ -25,5 +26,5 @@ func (a *App) Tell(h *host.Host, to actors.Name, m actors.Message) error {
 	case !a.listed[reflect.TypeOf(m)]:
 		return fmt.Errorf("messages to kind %s may cross nodes; add %T to node.Options.Messages", name, m)
 	}
-	return h.Post(actors.Delivery{To: life.AddressOf(to), Message: &life.Keyed{Key: to.Key, Message: m}, Start: true})
+	return h.Post(transit.Delivery{To: life.AddressOf(to), Message: &life.Keyed{Key: to.Key, Message: m}, Start: true})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 )
 
@@ -39,12 +40,12 @@ func (h *tellingHost) Owner(uint64) mesh.Node {
 	return 1
 }
 
-func (h *tellingHost) Send(all []actors.Delivery) {
+func (h *tellingHost) Send(all []transit.Delivery) {
 	if h.onSend != nil {
 		h.onSend()
 	}
 	for _, d := range all {
-		q, ok := d.Message.(*actors.Question)
+		q, ok := d.Message.(*transit.Question)
 		if !ok {
 			continue
 		}
@@ -54,7 +55,7 @@ func (h *tellingHost) Send(all []actors.Delivery) {
 		h.mu.Unlock()
 		h.other.Deliver(d)
 		if h.withdraws {
-			h.other.Deliver(actors.Delivery{To: d.To, Message: &actors.Question{Node: 1, Ask: q.Ask}})
+			h.other.Deliver(transit.Delivery{To: d.To, Message: &transit.Question{Node: 1, Ask: q.Ask}})
 		}
 	}
 }
@@ -84,7 +85,7 @@ func twoTellingHosts(t *testing.T) (a, b *tellingHost) {
 
 func (h *tellingHost) tell(t *testing.T) {
 	to := life.AddressOf(actors.Name{Kind: workerKind, Key: "k"})
-	require.NoError(t, h.Post(actors.Delivery{To: to, Message: &life.Keyed{Key: "k", Message: order{}}, Start: true}))
+	require.NoError(t, h.Post(transit.Delivery{To: to, Message: &life.Keyed{Key: "k", Message: order{}}, Start: true}))
 }
 
 func (h *tellingHost) counts() (sent, received int) {

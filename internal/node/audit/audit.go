@@ -12,6 +12,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/node/views"
@@ -35,7 +37,7 @@ type Auditor interface {
 }
 
 // Single is a node without peers.
-type Single struct{ Host *host.Host }
+type Single struct{ Host *hosting.Host }
 
 func (Single) start() func()                   { return func() {} }
 func (Single) home(last store.Home) store.Home { return last }
@@ -48,7 +50,7 @@ func (s Single) audit(ctx context.Context, checks []webhook.Check) (webhook.Miss
 
 // Member is a node of a cluster.
 type Member struct {
-	Host      *host.Host
+	Host      *hosting.Host
 	Others    *membership.Others
 	Webhooks  *webhook.Webhooks
 	Residents *Residents
@@ -139,13 +141,13 @@ func (n *Member) audit(ctx context.Context, checks []webhook.Check) (found webho
 	return found, err == nil && len(silent) == 0 && (len(found) == len(checks) || !n.Others.Holding() && n.Others.SeesAllNodes(ctx))
 }
 
-func auditHost(ctx context.Context, h *host.Host, checks []webhook.Check) (webhook.Missing, error) {
+func auditHost(ctx context.Context, h *hosting.Host, checks []webhook.Check) (webhook.Missing, error) {
 	found := webhook.Missing{}
 	var mu sync.Mutex
 	return found, spread.Do(len(checks), views.Askers, func(i int) error {
 		c := &checks[i]
-		answer, err := h.Ask(ctx, actors.User(c.User), func(ask actors.Ask) actors.Message {
-			return &actors.Review{Ask: ask, Near: c.Friends, Spare: c.Spare, Session: c.Session, ListMissing: true}
+		answer, err := h.Ask(ctx, protocol.User(c.User), func(ask actors.Ask) actors.Message {
+			return &protocol.Review{Ask: ask, Near: c.Friends, Spare: c.Spare, Session: c.Session, ListMissing: true}
 		})
 		if errors.Is(err, host.ErrNoActor) || errors.Is(err, host.ErrStopped) {
 			return nil

@@ -24,6 +24,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/webhook"
 	"github.com/kith-nearby/kith/presence"
@@ -38,7 +40,7 @@ type Residents struct {
 
 	mu    sync.Mutex
 	home  store.Home // random until gossip knows a node of this process
-	hosts []*host.Host
+	hosts []*hosting.Host
 	nodes []Auditor // any of them can audit the whole cluster
 }
 
@@ -53,20 +55,20 @@ func NewResidents(pace time.Duration) *Residents {
 }
 
 // Come adds the users of a host.
-func (r *Residents) Come(h *host.Host) {
+func (r *Residents) Come(h *hosting.Host) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.hosts = append(r.hosts, h)
 }
 
 // Leave removes them.
-func (r *Residents) Leave(h *host.Host) {
+func (r *Residents) Leave(h *hosting.Host) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.hosts = slices.DeleteFunc(r.hosts, func(one *host.Host) bool { return one == h })
+	r.hosts = slices.DeleteFunc(r.hosts, func(one *hosting.Host) bool { return one == h })
 }
 
-func (r *Residents) all() []*host.Host {
+func (r *Residents) all() []*hosting.Host {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.hosts)
@@ -155,7 +157,7 @@ func (r *Residents) Review(ctx context.Context, user presence.UserID, near []pre
 		return false, errNobody
 	}
 	for _, h := range hosts {
-		_, err := h.Ask(ctx, actors.User(user), func(ask actors.Ask) actors.Message { return &actors.Review{Ask: ask, Near: near} })
+		_, err := h.Ask(ctx, protocol.User(user), func(ask actors.Ask) actors.Message { return &protocol.Review{Ask: ask, Near: near} })
 		switch {
 		case err == nil:
 			return true, nil
@@ -169,6 +171,6 @@ func (r *Residents) Review(ctx context.Context, user presence.UserID, near []pre
 // PublishAll implements webhook.Users.
 func (r *Residents) PublishAll() {
 	for _, h := range r.all() {
-		h.Everyone(r.pace, &actors.Review{})
+		h.Everyone(r.pace, &protocol.Review{})
 	}
 }

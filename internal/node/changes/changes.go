@@ -7,9 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/changelog"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/internal/node/alerts"
@@ -22,7 +23,7 @@ import (
 type Applier struct {
 	Log      *changelog.Follower
 	Store    store.Administration
-	Host     *host.Host
+	Host     *hosting.Host
 	Hub      *socket.Hub
 	Accounts *account.Accounts
 	Keys     *account.Keys
@@ -39,20 +40,20 @@ type Applier struct {
 // Others is what a change means for the other nodes: Alone or Cluster.
 type Others interface {
 	applying(*Applier, *store.Change)
-	committed(context.Context, *Applier, *store.Change, []actors.Delivery)
-	deliver(*host.Host, []actors.Delivery)
+	committed(context.Context, *Applier, *store.Change, []transit.Delivery)
+	deliver(*hosting.Host, []transit.Delivery)
 	distrust()
 	restricted(presence.UserID)
-	resync(*host.Host)
+	resync(*hosting.Host)
 }
 
 // Alone is a single node, whose users resync over Pace.
 type Alone struct{ Pace time.Duration }
 
-func (Alone) committed(context.Context, *Applier, *store.Change, []actors.Delivery) {}
-func (Alone) distrust()                                                             {}
-func (Alone) restricted(presence.UserID)                                            {}
-func (a Alone) resync(h *host.Host)                                                 { h.Resync(a.Pace) }
+func (Alone) committed(context.Context, *Applier, *store.Change, []transit.Delivery) {}
+func (Alone) distrust()                                                              {}
+func (Alone) restricted(presence.UserID)                                             {}
+func (a Alone) resync(h *hosting.Host)                                               { h.Resync(a.Pace) }
 
 // applying queues what a change means for an SOS before the sender's actor hears of it. The log can
 // overtake Committed, and the frames that friends get would then depend on the order of goroutines.
@@ -62,7 +63,7 @@ func (Alone) applying(a *Applier, c *store.Change) {
 	}
 }
 
-func (Alone) deliver(h *host.Host, messages []actors.Delivery) {
+func (Alone) deliver(h *hosting.Host, messages []transit.Delivery) {
 	for _, d := range messages {
 		h.Send(d.To, d.Message)
 	}
@@ -93,7 +94,7 @@ func (a *Applier) applyChange(c *store.Change) {
 	}
 	messages := a.Accounts.Replay(c)
 	for _, d := range messages {
-		if d.To.Kind == actors.UserKind {
+		if d.To.Kind == protocol.UserKind {
 			a.logins.forget(presence.UserID(d.To.ID))
 		}
 	}
@@ -111,7 +112,7 @@ func (a *Applier) missedChanges(ctx context.Context, diverged bool) error {
 	if err := a.recheckLockouts(ctx); err != nil {
 		return err
 	}
-	a.Host.SendAll(actors.RoomKind, &actors.Resync{})
+	a.Host.SendAll(protocol.RoomKind, &protocol.Resync{})
 	if !diverged {
 		audience, err := a.Alerts.SOSAudience(ctx)
 		if err != nil {
@@ -126,14 +127,14 @@ func (a *Applier) missedChanges(ctx context.Context, diverged bool) error {
 		return err
 	}
 	for _, user := range users {
-		a.Host.Send(actors.User(user), &actors.Fenced{})
+		a.Host.Send(protocol.User(user), &protocol.Fenced{})
 	}
 	a.Stopped(users)
 	return nil
 }
 
 // Committed implements account.Accounts.Committed.
-func (a *Applier) Committed(ctx context.Context, c *store.Change, messages []actors.Delivery) error {
+func (a *Applier) Committed(ctx context.Context, c *store.Change, messages []transit.Delivery) error {
 	a.Others.committed(ctx, a, c, messages)
 	a.Alerts.Changed(c)
 	return a.Log.Sync(ctx)
@@ -145,7 +146,7 @@ const lockoutBatch = 5000 // users per query
 func (a *Applier) lockOut(l store.Lockout) {
 	a.logins.forget(l.User)
 	a.Others.restricted(l.User)
-	a.Hub.Lockouts().Apply(l.User, l.Access, a.Now(), func() { a.Host.Send(actors.User(l.User), &actors.LockedOut{}) })
+	a.Hub.Lockouts().Apply(l.User, l.Access, a.Now(), func() { a.Host.Send(protocol.User(l.User), &protocol.LockedOut{}) })
 }
 
 // recheckLockouts looks up all connected users, for a node that has missed entries of the change log.

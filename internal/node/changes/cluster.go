@@ -5,8 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/node/routing"
@@ -43,7 +44,7 @@ func (a *Applier) Serve(peers *peer.Net) {
 	})
 }
 
-func (n Cluster) committed(ctx context.Context, a *Applier, c *store.Change, messages []actors.Delivery) {
+func (n Cluster) committed(ctx context.Context, a *Applier, c *store.Change, messages []transit.Delivery) {
 	n.tellHomes(ctx, a.Host, c, protective(messages))
 	if c.Lockout != nil {
 		a.lockOut(*c.Lockout)
@@ -53,7 +54,7 @@ func (n Cluster) committed(ctx context.Context, a *Applier, c *store.Change, mes
 	}
 }
 
-func (n Cluster) deliver(h *host.Host, messages []actors.Delivery) {
+func (n Cluster) deliver(h *hosting.Host, messages []transit.Delivery) {
 	if c := n.Others.Changes.Load(); c != nil {
 		c.Note(messages)
 	}
@@ -72,16 +73,16 @@ func (n Cluster) distrust() {
 	}
 }
 
-func (n Cluster) resync(h *host.Host) { n.Others.ResyncUsers(h) }
+func (n Cluster) resync(h *hosting.Host) { n.Others.ResyncUsers(h) }
 
 // protective returns the messages that can stop positions. Actors order them by revision or
 // ignore repeats, so they may be sent besides the log.
-func protective(messages []actors.Delivery) (some []actors.Delivery) {
+func protective(messages []transit.Delivery) (some []transit.Delivery) {
 	for _, d := range messages {
 		switch m := d.Message.(type) {
-		case *actors.ShareChanged, *actors.Erased:
+		case *protocol.ShareChanged, *protocol.Erased:
 			some = append(some, d)
-		case *actors.FriendChanged:
+		case *protocol.FriendChanged:
 			if !m.Friends {
 				some = append(some, d)
 			}
@@ -92,7 +93,7 @@ func protective(messages []actors.Delivery) (some []actors.Delivery) {
 
 // tellHomes is the fast path for the users who ended a friendship or were erased. It also
 // reaches a home that has lost the database. Users change their shares at their home.
-func (n Cluster) tellHomes(ctx context.Context, h *host.Host, c *store.Change, messages []actors.Delivery) {
+func (n Cluster) tellHomes(ctx context.Context, h *hosting.Host, c *store.Change, messages []transit.Delivery) {
 	var users []store.UserRef
 	switch {
 	case c.Pair != nil && c.Pair.Outcome.Ended:
@@ -105,7 +106,7 @@ func (n Cluster) tellHomes(ctx context.Context, h *host.Host, c *store.Change, m
 	ctx, cancel := context.WithTimeout(ctx, homeLookup)
 	defer cancel()
 	for _, u := range users {
-		i := slices.IndexFunc(messages, func(d actors.Delivery) bool { return d.To == actors.User(u.ID) })
+		i := slices.IndexFunc(messages, func(d transit.Delivery) bool { return d.To == protocol.User(u.ID) })
 		entry, err := n.Cache.Lookup(ctx, u.Public)
 		if home, _ := n.Router().Member(entry.Node); i >= 0 && err == nil && home != nil {
 			to := messages[i].To

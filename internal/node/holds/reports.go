@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -93,7 +93,7 @@ func (h *hold) screen(b *model.Batch, now presence.Millis) (*model.Batch, newest
 }
 
 // ScreenForwarded is Screen for a report from the user's previous home, which may not know of the hold.
-func (t *Table) ScreenForwarded(m *actors.Report) *actors.Report {
+func (t *Table) ScreenForwarded(m *protocol.Report) *protocol.Report {
 	whole := cmp.Or(m.Whole, m.Batch)
 	b := t.Screen(whole)
 	if b == whole {
@@ -106,12 +106,12 @@ func (t *Table) ScreenForwarded(m *actors.Report) *actors.Report {
 
 // Loader keeps withheld fixes from a new session, which reads the leading device's last fix from history.
 type Loader struct {
-	host.Loader
+	builtin.Loader
 	Table *Table
 }
 
-// LoadFriends implements host.Loader.
-func (l Loader) LoadFriends(ctx context.Context, id presence.UserID) *actors.FriendsLoaded {
+// LoadFriends implements builtin.Loader.
+func (l Loader) LoadFriends(ctx context.Context, id presence.UserID) *protocol.FriendsLoaded {
 	m := l.Loader.LoadFriends(ctx, id)
 	if h := l.Table.find(id); h != nil && m.Lead != nil && len(m.Lead.Devices) > 0 {
 		l.Table.mu.Lock()

@@ -10,6 +10,8 @@ import (
 	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/port"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 )
 
@@ -25,25 +27,25 @@ var onDemand = host.Policy{Restart: host.Temporary, MaxRestarts: MaxRestarts, Wi
 func Users(newUser host.Factory, grace time.Duration) host.Spec {
 	p := onDemand
 	p.Restart, p.Backoff, p.Init = host.Transient, grace, user.AfterCrash
-	return host.Spec{Kind: actors.UserKind, New: newUser, Placement: host.Sharded, Policy: p}
+	return host.Spec{Kind: protocol.UserKind, New: newUser, Placement: host.Sharded, Policy: p}
 }
 
 // Rooms returns the kind of the rooms.
 func Rooms(c *room.Config) host.Spec {
 	newRoom := func(id uint64, _ time.Time) actors.Core { return room.New(c, model.RoomKey(id)) }
-	return host.Spec{Kind: actors.RoomKind, New: newRoom, Policy: onDemand, Broadcast: true}
+	return host.Spec{Kind: protocol.RoomKind, New: newRoom, Policy: onDemand, Broadcast: true}
 }
 
 // Strangers returns the kinds of the cells and the mirror, or none if rules is nil.
-func Strangers(rules *model.Strangers, cells host.Placer) []host.Spec {
+func Strangers(rules *model.Strangers, cells port.Placer) []host.Spec {
 	if rules == nil {
 		return nil
 	}
 	return []host.Spec{{
-		Kind: actors.CellKind, Policy: onDemand, Placer: cells,
+		Kind: protocol.CellKind, Policy: onDemand, Placer: cells,
 		New: func(id uint64, now time.Time) actors.Core { return cell.New(rules, geo.Cell(id), now) },
 	}, {
-		Kind: actors.MirrorKind, Policy: onDemand,
+		Kind: protocol.MirrorKind, Policy: onDemand,
 		New: func(uint64, time.Time) actors.Core { return cell.NewMirror(rules) },
 	}}
 }

@@ -6,9 +6,10 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/backlog"
@@ -68,15 +69,15 @@ func NewRoomQueue(db store.KeptRooms) *backlog.Writer[*model.KeptPosition] {
 }
 
 // Collect asks all users for their unsaved positions, also those in rooms, before the actors stop.
-func (k *Positions) Collect(ctx context.Context, h *host.Host) {
+func (k *Positions) Collect(ctx context.Context, h *hosting.Host) {
 	all, _ := h.Sample(ctx, 1<<30) // on failure, friends keep an older position
 	for _, id := range all {
-		h.Send(actors.User(id), &actors.SaveLastKnown{})
+		h.Send(protocol.User(id), &protocol.SaveLastKnown{})
 	}
 }
 
 // read writes the queue first, so that a friend who has just begun to hide is up to date.
-func (k *Positions) read(ctx context.Context, r *actors.ReadLastKnown) ([]model.Sighting, error) {
+func (k *Positions) read(ctx context.Context, r *protocol.ReadLastKnown) ([]model.Sighting, error) {
 	if r.Held != nil && !k.shares.outdate(r.Viewer, r.Held) {
 		return nil, nil
 	}

@@ -3,7 +3,7 @@ package lastknown
 import (
 	"sync"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -42,7 +42,7 @@ func (a *shareChanges) add(s share, now presence.Millis) {
 }
 
 // outdate reports whether a change may concern the positions that a viewer holds.
-func (a *shareChanges) outdate(viewer presence.UserID, held *actors.HeldPositions) bool {
+func (a *shareChanges) outdate(viewer presence.UserID, held *protocol.HeldPositions) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, friend := range held.Friends {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -13,7 +13,7 @@ func TestShareChanges(t *testing.T) {
 	const viewer, friend, other = 1, 2, 3
 	var a shareChanges
 	outdated := func(read presence.Millis) bool {
-		return a.outdate(viewer, &actors.HeldPositions{Read: read, Friends: []presence.UserID{friend}})
+		return a.outdate(viewer, &protocol.HeldPositions{Read: read, Friends: []presence.UserID{friend}})
 	}
 	a.add(share{other, 0}, 10)
 	a.add(share{friend, other}, 10)

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 )
 
 const (
@@ -16,9 +16,9 @@ const (
 
 // advice explains each cause to the operator.
 var advice = map[string]string{
-	actors.CauseDatabase: "a read from the database failed; see the log of the node that read",
-	actors.CauseTimeout:  "a cell did not answer in time; check the load and the links of its node, and the database, and finish any upgrade",
-	actors.CauseSettings: "the nodes differ in strangers.cell_m; give all the same value",
+	protocol.CauseDatabase: "a read from the database failed; see the log of the node that read",
+	protocol.CauseTimeout:  "a cell did not answer in time; check the load and the links of its node, and the database, and finish any upgrade",
+	protocol.CauseSettings: "the nodes differ in strangers.cell_m; give all the same value",
 }
 
 // failures remembers why lists were incomplete.
@@ -36,7 +36,7 @@ type logKey struct {
 }
 
 // note logs a failure, at most once a minute for each cause, and keeps it for Problem.
-func (s *Service) note(f actors.ListFailure) {
+func (s *Service) note(f protocol.ListFailure) {
 	text, attributes := advice[f.Cause], []any{"cause", f.Cause}
 	if s.Members != nil && f.Cell != 0 {
 		owner := s.Members.CellOwner(f.Cell)

@@ -8,9 +8,9 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/backlog"
@@ -89,9 +89,9 @@ func (s *Service) write(ctx context.Context, some []record) error {
 	return s.db.SaveListings(ctx, listings, looks)
 }
 
-func (s *Service) read(ctx context.Context, r *actors.ReadListed) (*actors.Listed, error) {
+func (s *Service) read(ctx context.Context, r *protocol.ReadListed) (*protocol.Listed, error) {
 	if s.Members != nil && s.Members.MixedCells() {
-		return &actors.Listed{Mixed: true}, nil
+		return &protocol.Listed{Mixed: true}, nil
 	}
 	tick := s.rules.TickTime(r.Tick)
 	var online presence.Millis
@@ -106,21 +106,21 @@ func (s *Service) read(ctx context.Context, r *actors.ReadListed) (*actors.Liste
 		rows, err = s.db.ListedInPool(ctx, r.Cell, *r.Pool, tick, online)
 	}
 	if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
-		s.note(actors.ListFailure{Cause: actors.CauseDatabase, Err: err})
+		s.note(protocol.ListFailure{Cause: protocol.CauseDatabase, Err: err})
 	}
-	listed := &actors.Listed{People: make([]actors.Attendee, 0, len(rows))}
+	listed := &protocol.Listed{People: make([]protocol.Attendee, 0, len(rows))}
 	for _, p := range rows {
 		if s.rules.Snap(p.At) != p.At { // it was stored with another cell_m
 			continue
 		}
-		listed.People = append(listed.People, actors.Attendee{
+		listed.People = append(listed.People, protocol.Attendee{
 			User: p.User, At: p.At, Name: p.Name, Card: p.Card, Pool: p.Pool, Seen: model.LatelyAt(tick - p.Heard),
 		})
 	}
 	return listed, err
 }
 
-func (s *Service) lingers(ctx context.Context, r actors.ReadLingering) (bool, error) {
+func (s *Service) lingers(ctx context.Context, r protocol.ReadLingering) (bool, error) {
 	at, ok, err := s.db.LingersAt(ctx, r.User, s.rules.ThisTick(presence.Millis(s.now().UnixMilli())))
 	return ok && s.rules.Snap(at) == at, err
 }

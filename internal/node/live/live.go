@@ -9,6 +9,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/holds"
@@ -19,7 +21,7 @@ import (
 // the user's shard is overloaded. The host limits that wait; then the call goes on, so
 // that nothing is lost.
 type Users struct {
-	Host   *host.Host
+	Host   *hosting.Host
 	Record func(b *model.Batch)                  // puts b into history, and never waits
 	Commit func()                                // cancels the CommitDelay of what was recorded
 	Leave  func(user presence.UserID, http bool) // the user has hung up, or reported over HTTP
@@ -31,9 +33,9 @@ func (l Users) admit(to actors.Address) { _ = l.Host.Admit(context.Background(),
 
 // Attach adds a connection, and starts the user's actor if there is none.
 func (l Users) Attach(user presence.UserID, conn model.ConnID, device model.DeviceID, radius float32) {
-	to := actors.User(user)
+	to := protocol.User(user)
 	l.admit(to)
-	l.Host.Start(to, &actors.Attach{Conn: conn, Device: device, Radius: radius})
+	l.Host.Start(to, &protocol.Attach{Conn: conn, Device: device, Radius: radius})
 }
 
 // maxQueuedLogins keeps the workers busy, and delays a first view by four reads.
@@ -44,13 +46,13 @@ func (l Users) Behind() bool { return l.Host.QueuedLogins() > maxQueuedLogins }
 
 // Detach removes a connection. It never waits, since it lowers the load.
 func (l Users) Detach(user presence.UserID, conn model.ConnID) {
-	l.Host.Send(actors.User(user), &actors.Detach{Conn: conn})
+	l.Host.Send(protocol.User(user), &protocol.Detach{Conn: conn})
 	l.Leave(user, false)
 }
 
 // CutOff implements ports.Live.
 func (l Users) CutOff(user presence.UserID, conn model.ConnID) {
-	l.Host.Send(actors.User(user), &actors.Detach{Conn: conn, CutOff: true})
+	l.Host.Send(protocol.User(user), &protocol.Detach{Conn: conn, CutOff: true})
 	l.Leave(user, false)
 }
 
@@ -58,13 +60,13 @@ func (l Users) CutOff(user presence.UserID, conn model.ConnID) {
 // which acknowledges the fixes. In this order a client that has the acknowledgement and
 // asks for its view gets one from an actor that knows of the fixes.
 func (l Users) Report(b *model.Batch) {
-	l.admit(actors.User(b.User))
+	l.admit(protocol.User(b.User))
 	l.report(b)
 }
 
 // TryReport implements ports.Live.
 func (l Users) TryReport(b *model.Batch) bool {
-	if l.Host.Overloaded(actors.User(b.User)) {
+	if l.Host.Overloaded(protocol.User(b.User)) {
 		return false
 	}
 	l.report(b)
@@ -73,7 +75,7 @@ func (l Users) TryReport(b *model.Batch) bool {
 
 // TryRest implements ports.Live.
 func (l Users) TryRest(user presence.UserID, conn model.ConnID, device model.DeviceID) bool {
-	if l.Host.Overloaded(actors.User(user)) {
+	if l.Host.Overloaded(protocol.User(user)) {
 		return false
 	}
 	l.rest(user, conn, device)
@@ -83,14 +85,14 @@ func (l Users) TryRest(user presence.UserID, conn model.ConnID, device model.Dev
 func (l Users) rest(id presence.UserID, conn model.ConnID, device model.DeviceID) {
 	switch instead, withheld := l.Holds.Still(id, conn, device); {
 	case !withheld:
-		l.Host.Send(actors.User(id), &actors.Rest{Device: device, Conn: conn})
+		l.Host.Send(protocol.User(id), &protocol.Rest{Device: device, Conn: conn})
 	case instead != nil:
-		l.Host.Send(actors.User(id), user.NewReport(instead))
+		l.Host.Send(protocol.User(id), user.NewReport(instead))
 	}
 }
 
 func (l Users) report(b *model.Batch) {
-	l.Host.Start(actors.User(b.User), user.NewReport(l.Holds.Screen(b)))
+	l.Host.Start(protocol.User(b.User), user.NewReport(l.Holds.Screen(b)))
 	l.Record(b)
 	if b.Conn >= model.FirstWaiter && !b.More {
 		l.Leave(b.User, true)
@@ -103,13 +105,13 @@ func (l Users) Hurry() { l.Commit() }
 
 // Rest says that the user has not moved.
 func (l Users) Rest(user presence.UserID, conn model.ConnID, device model.DeviceID) {
-	l.admit(actors.User(user))
+	l.admit(protocol.User(user))
 	l.rest(user, conn, device)
 }
 
 // RestAt implements ports.Live.
 func (l Users) RestAt(b *model.Batch) {
-	to := actors.User(b.User)
+	to := protocol.User(b.User)
 	l.admit(to)
 	l.Host.Send(to, user.NewReport(l.Holds.Screen(b)))
 }
@@ -126,48 +128,48 @@ func (l Users) MustReconnect(user presence.UserID, conn model.ConnID, device mod
 
 // SetRadius implements ports.Live.
 func (l Users) SetRadius(user presence.UserID, conn model.ConnID, radius float32) {
-	to := actors.User(user)
+	to := protocol.User(user)
 	l.admit(to)
-	l.Host.Send(to, &actors.SetRadius{Radius: radius, Conn: conn})
+	l.Host.Send(to, &protocol.SetRadius{Radius: radius, Conn: conn})
 }
 
 // WatchSelf implements ports.Live.
 func (l Users) WatchSelf(user presence.UserID, conn model.ConnID) {
-	l.Host.Send(actors.User(user), &actors.WatchSelf{Conn: conn})
+	l.Host.Send(protocol.User(user), &protocol.WatchSelf{Conn: conn})
 }
 
 // WatchAbsent implements ports.Live.
 func (l Users) WatchAbsent(user presence.UserID, conn model.ConnID) {
-	l.Host.Send(actors.User(user), &actors.WatchAbsent{Conn: conn})
+	l.Host.Send(protocol.User(user), &protocol.WatchAbsent{Conn: conn})
 }
 
 // TakeLead implements ports.Live.
 func (l Users) TakeLead(user presence.UserID, device model.DeviceID) {
-	to := actors.User(user)
+	to := protocol.User(user)
 	l.admit(to)
-	l.Host.Send(to, &actors.TakeLead{Device: device})
+	l.Host.Send(to, &protocol.TakeLead{Device: device})
 }
 
 // SetView implements ports.Live.
 func (l Users) SetView(user presence.UserID, conn model.ConnID, on bool) {
-	to := actors.User(user)
+	to := protocol.User(user)
 	l.admit(to)
-	l.Host.Send(to, &actors.SetView{Conn: conn, On: on})
+	l.Host.Send(to, &protocol.SetView{Conn: conn, On: on})
 }
 
 // Far implements ports.Far over the users' actors.
-type Far struct{ Host *host.Host }
+type Far struct{ Host *hosting.Host }
 
 // Watch implements ports.Far. Like the calls of Users, it waits while the shard is overloaded.
 func (f Far) Watch(user presence.UserID, conn model.ConnID, on bool) {
-	to := actors.User(user)
+	to := protocol.User(user)
 	_ = f.Host.Admit(context.Background(), to)
-	f.Host.Send(to, &actors.WatchFar{Conn: conn, On: on})
+	f.Host.Send(to, &protocol.WatchFar{Conn: conn, On: on})
 }
 
 // Friends implements ports.Far. A user who is offline sees nobody.
 func (f Far) Friends(ctx context.Context, user presence.UserID) ([]model.Near, error) {
-	answer, err := f.Host.Ask(ctx, actors.User(user), func(ask actors.Ask) actors.Message { return &actors.ListFriends{Ask: ask} })
+	answer, err := f.Host.Ask(ctx, protocol.User(user), func(ask actors.Ask) actors.Message { return &protocol.ListFriends{Ask: ask} })
 	if err != nil && !errors.Is(err, host.ErrNoActor) && !errors.Is(err, host.ErrStopped) {
 		return nil, fmt.Errorf("%w: %w", ports.ErrUnavailable, err)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors/instance"
 	"github.com/kith-nearby/kith/actors/ledger"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 )
 
@@ -29,15 +30,15 @@ func (p *Place) Kinds(name string, timing registry.Config, newLedger func(*regis
 	self := instance.Default() // Place adds its addresses
 	self.Config, self.Name = c.Config, name
 	ledger := essential(fail)
-	ledger.Init = func(actors.Core) actors.Message { return &actors.Stood{Standing: *p.Standing.Load()} }
+	ledger.Init = func(actors.Core) actors.Message { return &protocol.Stood{Standing: *p.Standing.Load()} }
 	return []host.Spec{{
-		Kind: actors.InstanceKind, Policy: essential(fail),
+		Kind: protocol.InstanceKind, Policy: essential(fail),
 		New: func(uint64, time.Time) actors.Core { return instance.New(&self, chance()) },
 	}, {
-		Kind: actors.ReaperKind, Policy: essential(fail),
+		Kind: protocol.ReaperKind, Policy: essential(fail),
 		New: func(uint64, time.Time) actors.Core { return reaper.New(&c, chance()) },
 	}, {
-		Kind: actors.LedgerKind, Policy: ledger,
+		Kind: protocol.LedgerKind, Policy: ledger,
 		New: func(uint64, time.Time) actors.Core { return newLedger(&c.Config) },
 	}}
 }

@@ -9,9 +9,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/instance"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/redisbridge"
 )
@@ -22,7 +23,7 @@ const AskWithin = 500 * time.Millisecond
 // Metrics asks the instance, the reaper and the location cache at each scrape.
 // It keeps their last answers, so that ages keep rising when an actor hangs.
 type Metrics struct {
-	Host  *host.Host
+	Host  *hosting.Host
 	Cache *redisbridge.Cache
 	Now   func() time.Time
 
@@ -35,9 +36,9 @@ type Metrics struct {
 func (m *Metrics) Newest() (instance.Snapshot, *reaper.Snapshot) {
 	ctx, cancel := context.WithTimeout(context.Background(), AskWithin)
 	defer cancel()
-	inspect := func(ask actors.Ask) actors.Message { return &actors.Inspect{Ask: ask} }
-	self, _ := m.Host.Ask(ctx, actors.Self, inspect)
-	looks, _ := m.Host.Ask(ctx, actors.Reaper, inspect)
+	inspect := func(ask actors.Ask) actors.Message { return &protocol.Inspect{Ask: ask} }
+	self, _ := m.Host.Ask(ctx, protocol.Self, inspect)
+	looks, _ := m.Host.Ask(ctx, protocol.Reaper, inspect)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if s, ok := self.(instance.Snapshot); ok {

@@ -15,6 +15,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
@@ -45,8 +47,8 @@ type Redis interface {
 }
 
 // Place is a node's place in the registry. It carries out the commands of the instance
-// and the reaper (host.Commander), and tells the node each change of the instance's
-// standing (host.Stander).
+// and the reaper (builtin.Commander), and tells the node each change of the instance's
+// standing (builtin.Stander).
 type Place struct {
 	redis   Redis
 	gossip  Observations
@@ -86,7 +88,7 @@ func NewPlace(redis Redis, gossip Observations, c registry.Config, now func() ti
 // ProbeWith replaces the transport of probes over HTTP. It must precede Begin.
 func (r *Place) ProbeWith(transport http.RoundTripper) { r.probes.Transport = transport }
 
-// Do implements host.Commander.
+// Do implements builtin.Commander.
 func (r *Place) Do(ctx context.Context, c registry.Command) (registry.Reply, error) {
 	switch c := c.(type) {
 	case registry.Look:
@@ -206,7 +208,7 @@ func (r *Place) Probe(ctx context.Context, c registry.Probe) bool {
 	return resp.StatusCode == http.StatusOK && resp.Header.Get(httpapi.InstanceHeader) == c.Instance.String()
 }
 
-// Stand implements host.Stander.
+// Stand implements builtin.Stander.
 func (r *Place) Stand(s *registry.Standing) {
 	before := r.Standing.Swap(s)
 	if before.Phase != s.Phase || before.Life != s.Life {
@@ -244,10 +246,10 @@ const RegisterWithin = 3 * time.Second
 
 // Begin starts the ledger, the reaper and the instance, and waits up to RegisterWithin
 // for the registration.
-func (r *Place) Begin(ctx context.Context, h *host.Host) {
-	h.Start(actors.Ledger, &actors.Stood{})
-	h.Start(actors.Reaper, &actors.Begin{})
-	h.Start(actors.Self, &actors.Begin{}) // last, so that the others hear its first standing
+func (r *Place) Begin(ctx context.Context, h *hosting.Host) {
+	h.Start(protocol.Ledger, &protocol.Stood{})
+	h.Start(protocol.Reaper, &actors.Begin{})
+	h.Start(protocol.Self, &actors.Begin{}) // last, so that the others hear its first standing
 	if r.silent {
 		return // Exclusive has waited for it already
 	}
@@ -267,20 +269,20 @@ func (r *Place) Begin(ctx context.Context, h *host.Host) {
 
 // Retire gives up the lease and the registration. The node's rooms are deleted before.
 // What Retire cannot give up before ctx ends expires, or another node reaps it.
-func (r *Place) Retire(ctx context.Context, h *host.Host) error {
+func (r *Place) Retire(ctx context.Context, h *hosting.Host) error {
 	retire := func(ctx context.Context, who actors.Address) {
 		h.Unsupervise(who.Kind)
-		_, err := h.Ask(ctx, who, func(ask actors.Ask) actors.Message { return &actors.Retire{Ask: ask} })
+		_, err := h.Ask(ctx, who, func(ask actors.Ask) actors.Message { return &protocol.Retire{Ask: ask} })
 		if err != nil && !errors.Is(err, host.ErrNoActor) {
-			r.log.Warn("could not deregister from redis; this node's entries will expire or be removed by another node", "actor", who.Kind.String(), "err", err)
+			r.log.Warn("could not deregister from redis; this node's entries will expire or be removed by another node", "actor", protocol.KindName(who.Kind), "err", err)
 		}
 	}
 	// The ledger goes first, but leaves time for the goodbye, which frees any remaining pins.
 	rows, cancel := task.Share(ctx, 2)
 	defer cancel()
-	retire(rows, actors.Ledger)
+	retire(rows, protocol.Ledger)
 	var both sync.WaitGroup
-	for _, who := range []actors.Address{actors.Reaper, actors.Self} {
+	for _, who := range []actors.Address{protocol.Reaper, protocol.Self} {
 		both.Go(func() { retire(ctx, who) })
 	}
 	both.Wait()

@@ -17,6 +17,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
@@ -239,7 +240,7 @@ func TestOperations_ExplainsVerdictsAndAlarms(t *testing.T) {
 	require.NoError(t, err)
 	var out actors.Outbox
 	c := reaper.Default()
-	reaper.New(&c, rand.New(rand.NewPCG(1, 2))).Step(time.Now(), &actors.Inspect{Ask: 1}, &out)
+	reaper.New(&c, rand.New(rand.NewPCG(1, 2))).Step(time.Now(), &protocol.Inspect{Ask: 1}, &out)
 	s := out.Effects[0].Value.(*reaper.Snapshot)
 	require.NotEmpty(t, s.Counts.Alarms)
 	for kind := range s.Counts.Alarms {

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
 )
 
-// Counsel implements host.Counsel over the store.
+// Counsel implements builtin.Counsel over the store.
 type Counsel struct {
 	Store store.Database
 	Now   func() time.Time
@@ -21,10 +21,10 @@ type Counsel struct {
 }
 
 // Consult does what a room wishes.
-func (c Counsel) Consult(ctx context.Context, key model.RoomKey, w *actors.RoomWish) *actors.Consulted {
-	answer, now := &actors.Consulted{Wish: w}, presence.Millis(c.Now().UnixMilli())
+func (c Counsel) Consult(ctx context.Context, key model.RoomKey, w *protocol.RoomWish) *protocol.Consulted {
+	answer, now := &protocol.Consulted{Wish: w}, presence.Millis(c.Now().UnixMilli())
 	switch w.What {
-	case actors.ServeRoom:
+	case protocol.ServeRoom:
 		var room model.Room
 		room, answer.Tenure, answer.Err = c.Store.ServeRoom(ctx, key, now)
 		answer.Room = &room
@@ -32,28 +32,28 @@ func (c Counsel) Consult(ctx context.Context, key model.RoomKey, w *actors.RoomW
 			answer.Messages, answer.Err = c.Store.RoomMessages(ctx, key)
 		}
 		c.readMembers(ctx, now, answer)
-	case actors.ReadCurbs:
+	case protocol.ReadCurbs:
 		c.admit(ctx, key, now, answer)
-	case actors.ReadRoster:
+	case protocol.ReadRoster:
 		var r store.Roster
 		r, answer.Err = c.Store.Roster(ctx, key, now)
 		answer.Room, answer.Tenure, answer.Present = &r.Room, r.Tenure, r.Present
 		c.readMembers(ctx, now, answer)
-	case actors.ReadMembers:
+	case protocol.ReadMembers:
 		answer.Members, answer.Err = c.readSome(ctx, key, now, w)
-	case actors.SaveMessages:
+	case protocol.SaveMessages:
 		answer.Tenure, answer.Err = c.Store.SaveRoomMessages(ctx, key, w.Tenure, w.Messages, w.Oldest)
-	case actors.NoteAbsent:
+	case protocol.NoteAbsent:
 		answer.Err = c.Store.Absent(ctx, key, w.Visits)
 	}
 	if errors.Is(answer.Err, store.ErrNotFound) {
-		return &actors.Consulted{Wish: w, Gone: true}
+		return &protocol.Consulted{Wish: w, Gone: true}
 	}
 	return answer
 }
 
 // readMembers completes an answer that has the room.
-func (c Counsel) readMembers(ctx context.Context, now presence.Millis, a *actors.Consulted) {
+func (c Counsel) readMembers(ctx context.Context, now presence.Millis, a *protocol.Consulted) {
 	if a.Err != nil {
 		return
 	}
@@ -74,7 +74,7 @@ func (c Counsel) readMembers(ctx context.Context, now presence.Millis, a *actors
 
 // readSome reads single members. Before a viewer enters, the room must also have heard of all
 // withdrawals so far, since it shows the other members as it has read them earlier.
-func (c Counsel) readSome(ctx context.Context, key model.RoomKey, now presence.Millis, w *actors.RoomWish) ([]model.RoomMember, error) {
+func (c Counsel) readSome(ctx context.Context, key model.RoomKey, now presence.Millis, w *protocol.RoomWish) ([]model.RoomMember, error) {
 	if len(w.Viewers) > 0 {
 		if err := c.Sync(ctx); err != nil {
 			return nil, err
@@ -86,7 +86,7 @@ func (c Counsel) readSome(ctx context.Context, key model.RoomKey, now presence.M
 
 // admit checks a peer against the store, since a kick can overtake a Join, and reads the
 // peer's curbs.
-func (c Counsel) admit(ctx context.Context, key model.RoomKey, now presence.Millis, a *actors.Consulted) {
+func (c Counsel) admit(ctx context.Context, key model.RoomKey, now presence.Millis, a *protocol.Consulted) {
 	// Curbs omit people who have left. The roster is read later, so it omits them too.
 	if a.Curbs, a.Err = c.Store.Curbs(ctx, key, a.Wish.User); a.Err != nil {
 		return
@@ -102,7 +102,7 @@ func (c Counsel) admit(ctx context.Context, key model.RoomKey, now presence.Mill
 }
 
 // ResumeStays returns the rooms that a user is still in.
-func (c Counsel) ResumeStays(ctx context.Context, r actors.ResumeStays) ([]model.Stay, error) {
+func (c Counsel) ResumeStays(ctx context.Context, r protocol.ResumeStays) ([]model.Stay, error) {
 	now := presence.Millis(c.Now().UnixMilli())
 	if r.Room != 0 {
 		return c.Store.Reseat(ctx, r.User, r.Room, now)

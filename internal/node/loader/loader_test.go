@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
@@ -39,8 +39,8 @@ func TestLoader(t *testing.T) {
 	do(store.Remove)
 	is := l.LoadFriend(t.Context(), ids["alice"], ids["bob"])
 	require.Greater(t, is.Friendship.Rev, was.Friendship.Rev, "the end is later than what it ended")
-	require.Equal(t, &actors.FriendLoaded{Friendship: model.Friendship{Friend: ids["bob"], Rev: is.Friendship.Rev}}, is)
-	require.Equal(t, &actors.FriendsLoaded{Gone: true}, l.LoadFriends(t.Context(), 12345))
+	require.Equal(t, &protocol.FriendLoaded{Friendship: model.Friendship{Friend: ids["bob"], Rev: is.Friendship.Rev}}, is)
+	require.Equal(t, &protocol.FriendsLoaded{Gone: true}, l.LoadFriends(t.Context(), 12345))
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	require.Error(t, l.LoadFriends(ended, ids["alice"]).Err)

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
@@ -78,7 +78,7 @@ func (o *Others) buryLocked() {
 		o.funeral = time.AfterFunc(slices.Min(waits), o.bury)
 	}
 	news := *o.buried.Swap(&dead) != dead && dead != (mesh.Nodes{}) // first, so that nobody is found there any more
-	m := &actors.NodesDied{Nodes: dead}
+	m := &protocol.NodesDied{Nodes: dead}
 	if extended != (mesh.Nodes{}) && len(o.restricted) > 0 {
 		also := &usersAt{extended, map[presence.UserID]bool{}}
 		for _, r := range o.restricted {
@@ -97,7 +97,7 @@ type usersAt struct {
 	users map[presence.UserID]bool
 }
 
-// Has implements actors.NodesDied.Also.
+// Has implements protocol.NodesDied.Also.
 func (u *usersAt) Has(user presence.UserID, node mesh.Node) bool {
 	return u.nodes.Has(node) && u.users[user]
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/node/config"
 )
@@ -17,7 +17,7 @@ func TestADeadNodeIsBuriedAGraceAfterTheOthersWereCrowded(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			died := time.Now()
 			o := &Others{config: new(config.Default()), grace: 30 * time.Second, died: map[mesh.Node]time.Time{1: died}}
-			o.ports.Users = func() *host.Host { return nil }
+			o.ports.Users = func() *hosting.Host { return nil }
 			o.ports.Crowded = func() (own, anywhere time.Time) { return own, died.Add(min(crowded, time.Since(died))) }
 			o.ports.Lag = func() (time.Duration, bool) { return 0, false }
 			o.buried.Store(new(mesh.Nodes))

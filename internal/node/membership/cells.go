@@ -4,9 +4,9 @@ import (
 	"math"
 	"sync/atomic"
 
-	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 )
 
@@ -18,7 +18,7 @@ type cellPlacement struct {
 	view *cluster.View // from which ring was made; only follow uses it
 }
 
-// Owner implements host.Placer.
+// Owner implements port.Placer.
 func (p *cellPlacement) Owner(cell uint64) mesh.Node {
 	if ring := p.ring.Load(); ring != nil {
 		return ring.Owner(cell)
@@ -29,14 +29,14 @@ func (p *cellPlacement) Owner(cell uint64) mesh.Node {
 // follow takes a new view, and tells the cells of h whose departures they may miss: those
 // of users on a node that is gone, or all if the cell has moved. Calls must not overlap.
 // h is nil while the node starts.
-func (p *cellPlacement) follow(v *cluster.View, h *host.Host) {
+func (p *cellPlacement) follow(v *cluster.View, h *hosting.Host) {
 	ring, oldView := cluster.NewRing(v), p.view
 	oldRing := p.ring.Swap(ring)
 	p.view = v
 	if h == nil || oldRing == nil {
 		return
 	}
-	gone, all := &actors.LinksBroke{}, &actors.LinksBroke{}
+	gone, all := &protocol.LinksBroke{}, &protocol.LinksBroke{}
 	for i := range all.With {
 		all.With[i] = math.MaxUint64
 	}
@@ -46,7 +46,7 @@ func (p *cellPlacement) follow(v *cluster.View, h *host.Host) {
 			gone.With.Add(was.Node)
 		}
 	}
-	for _, cell := range h.Addresses(actors.CellKind) {
+	for _, cell := range h.Addresses(protocol.CellKind) {
 		switch {
 		case ring.Owner(cell.ID) != oldRing.Owner(cell.ID):
 			h.Send(cell, all)
@@ -57,11 +57,11 @@ func (p *cellPlacement) follow(v *cluster.View, h *host.Host) {
 }
 
 // warnCells tells the cells of h that messages from a node were lost. h may be nil.
-func warnCells(h *host.Host, from mesh.Node) {
+func warnCells(h *hosting.Host, from mesh.Node) {
 	if h == nil {
 		return
 	}
-	lost := &actors.LinksBroke{}
+	lost := &protocol.LinksBroke{}
 	lost.With.Add(from)
-	h.SendAll(actors.CellKind, lost)
+	h.SendAll(protocol.CellKind, lost)
 }

@@ -20,10 +20,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/courier"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/liveness"
@@ -46,7 +47,7 @@ type Override struct {
 // Ports is what the membership needs from the rest of the node.
 type Ports struct {
 	Store   store.Database
-	Users   func() *host.Host                      // nil until there is one
+	Users   func() *hosting.Host                   // nil until there is one
 	Ready   func() bool                            // the node takes new clients
 	Problem func() string                          // see Identity
 	Changed func(*cluster.View)                    // gets each new view; must not block
@@ -204,7 +205,7 @@ func (o *Others) ReceiveInline(from mesh.Node, batch []byte) cluster.Turn {
 
 // deliver hands what came over a link to the actors here. While they have too much to do,
 // the other node waits.
-func (o *Others) deliver(d actors.Delivery) {
+func (o *Others) deliver(d transit.Delivery) {
 	if h := o.ports.Users(); h != nil {
 		h.Deliver(d)
 	}
@@ -235,9 +236,9 @@ func (o *Others) greet(with mesh.Node) {
 		return
 	}
 	if met {
-		h.SendAll(actors.RoomKind, &actors.Resync{})
+		h.SendAll(protocol.RoomKind, &protocol.Resync{})
 	}
-	h.Everyone(greetingSpread(h.Users(), o.pace), &actors.LinksBroke{With: o.brokeLocked(with)})
+	h.Everyone(greetingSpread(h.Users(), o.pace), &protocol.LinksBroke{With: o.brokeLocked(with)})
 }
 
 // brokeLocked adds a node to those of the time that a round takes, and returns them all:
@@ -295,7 +296,7 @@ func (o *Others) changed(v *cluster.View) {
 
 func (o *Others) nudged() {
 	if h := o.ports.Users(); h != nil {
-		h.Send(actors.Self, &actors.Nudged{})
+		h.Send(protocol.Self, &protocol.Nudged{})
 	}
 }
 

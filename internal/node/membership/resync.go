@@ -5,8 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -38,15 +39,15 @@ func greetingSpread(users int, fixInterval time.Duration) time.Duration {
 }
 
 // Timed returns a Loader whose reads set the pace of resyncs.
-func (o *Others) Timed(l host.Loader) host.Loader { return timedLoader{l, &o.reads} }
+func (o *Others) Timed(l builtin.Loader) builtin.Loader { return timedLoader{l, &o.reads} }
 
 // timedLoader measures the reads of a Loader.
 type timedLoader struct {
-	host.Loader
+	builtin.Loader
 	reads *readTime
 }
 
-func (l timedLoader) LoadFriends(ctx context.Context, id presence.UserID) *actors.FriendsLoaded {
+func (l timedLoader) LoadFriends(ctx context.Context, id presence.UserID) *protocol.FriendsLoaded {
 	began := time.Now()
 	loaded := l.Loader.LoadFriends(ctx, id)
 	if loaded.Err == nil {
@@ -56,7 +57,7 @@ func (l timedLoader) LoadFriends(ctx context.Context, id presence.UserID) *actor
 }
 
 // ResyncUsers makes all users of this node read their friends again.
-func (o *Others) ResyncUsers(h *host.Host) {
+func (o *Others) ResyncUsers(h *hosting.Host) {
 	spread := o.reads.spread(h.Users(), o.pace)
 	if c := o.Changes.Load(); c != nil { // a user may move before their turn
 		c.Distrust(spread + time.Second)

@@ -3,7 +3,7 @@ package membership
 import (
 	"sync"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 )
 
@@ -24,7 +24,7 @@ func (o *Others) Unreachable(node mesh.Node) {
 		u.nodes = map[mesh.Node]bool{}
 	}
 	u.nodes[node] = true
-	m := &actors.NodesUnreachable{}
+	m := &protocol.NodesUnreachable{}
 	for node := range u.nodes { // a new round ends the one before
 		m.Nodes.Add(node)
 	}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
 	"github.com/kith-nearby/kith/internal/changelog"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
@@ -70,7 +70,7 @@ type Parts struct {
 	Leads     *leads.Writer
 	LastKnown *lastknown.Positions
 
-	Host      *host.Host
+	Host      *hosting.Host
 	App       *app.App
 	Views     *views.Views
 	Accounts  *account.Accounts

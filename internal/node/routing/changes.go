@@ -4,7 +4,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -42,7 +43,7 @@ func NewChanges(applied func() int64) *Changes {
 }
 
 // Note takes the messages of the entry that is being applied, before they are sent.
-func (c *Changes) Note(messages []actors.Delivery) {
+func (c *Changes) Note(messages []transit.Delivery) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	before := c.applied()
@@ -51,7 +52,7 @@ func (c *Changes) Note(messages []actors.Delivery) {
 	}
 	for _, d := range messages {
 		switch d.Message.(type) {
-		case *actors.FriendChanged, *actors.ShareChanged, *actors.Erased, *actors.Resync, *actors.WatchlistChanged:
+		case *protocol.FriendChanged, *protocol.ShareChanged, *protocol.Erased, *protocol.Resync, *protocol.WatchlistChanged:
 			c.generations[0].users[presence.UserID(d.To.ID)] = before
 		}
 	}

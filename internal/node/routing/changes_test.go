@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -16,7 +18,7 @@ func TestH3_WhoHasMissedAChange(t *testing.T) {
 		applied := int64(10)
 		c := NewChanges(func() int64 { return applied })
 		apply := func(number int64, user presence.UserID, m actors.Message) {
-			c.Note([]actors.Delivery{{To: actors.User(user), Message: m}})
+			c.Note([]transit.Delivery{{To: protocol.User(user), Message: m}})
 			applied = number
 		}
 		missed := func(user presence.UserID, position int64) (missed bool) {
@@ -26,18 +28,18 @@ func TestH3_WhoHasMissedAChange(t *testing.T) {
 		require.True(t, missed(1, 9), "this node knows nothing of entry 10")
 		require.False(t, missed(1, 10))
 
-		apply(13, 1, &actors.ShareChanged{})
-		apply(14, 2, &actors.Noticed{})
+		apply(13, 1, &protocol.ShareChanged{})
+		apply(14, 2, &protocol.Noticed{})
 		require.True(t, missed(1, 10))
 		require.False(t, missed(1, 13))
 		require.False(t, missed(1, 20), "the later entries are still to come here")
 		require.False(t, missed(2, 10), "a notice changes no permission")
 
 		time.Sleep(changesFor + 1)
-		apply(15, 3, &actors.FriendChanged{})
+		apply(15, 3, &protocol.FriendChanged{})
 		require.True(t, missed(1, 10))
 		time.Sleep(changesFor + 1)
-		apply(16, 4, &actors.Erased{})
+		apply(16, 4, &protocol.Erased{})
 		require.True(t, missed(2, 13), "entry 14 is forgotten")
 		require.False(t, missed(1, 14))
 		require.True(t, missed(3, 14))

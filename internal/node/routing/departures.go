@@ -3,7 +3,7 @@ package routing
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -13,7 +13,7 @@ type departure struct {
 	at      time.Time
 	log     int64 // the actor had all changes up to this position
 	current bool  // see Changes.position
-	parked  *actors.Checkpoint
+	parked  *protocol.Checkpoint
 }
 
 // noteMoved records a user's new home. It must precede the message that ends the session.
@@ -64,7 +64,7 @@ func (r *Router) JustLeft(user presence.UserID) bool {
 
 // Park keeps the checkpoint of a session that has noticed the new home's claim by itself, as
 // when it writes its entry between that claim and the handover.
-func (d *Directory) Park(p actors.Park) {
+func (d *Directory) Park(p protocol.Park) {
 	r := d.router.Load()
 	r.mu.Lock()
 	defer r.mu.Unlock()

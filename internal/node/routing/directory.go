@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -43,14 +44,14 @@ type Users interface {
 }
 
 // Directory connects the users' actors with the location cache. It writes their entries
-// (host.Cacher), finds their friends (host.Locator), and handles the surprises of the
+// (builtin.Cacher), finds their friends (builtin.Locator), and handles the surprises of the
 // cache (redisbridge.CacheEvents). Without a Router, the node is alone with its Redis.
 type Directory struct {
 	Entries Entries
 	Users   func() Users              // nil until there are actors
 	Alive   func(model.Instance) bool // by the registry
 	Raise   func(model.Session)       // gives later session numbers from now on
-	// RenewEvery is the period of actors.Renew. An entry is written at least once in three periods.
+	// RenewEvery is the period of protocol.Renew. An entry is written at least once in three periods.
 	RenewEvery time.Duration
 	Now        func() time.Time
 	Log        *slog.Logger
@@ -64,16 +65,16 @@ type Directory struct {
 	friendSearch, homeSearch searcher
 
 	mu     sync.Mutex
-	loss   *actors.CacheLost // the last one
+	loss   *protocol.CacheLost // the last one
 	lossAt time.Time
 	lost   map[presence.UserID]bool // whose entries were missing
 	waits  *time.Timer              // for a loss that explains them
 }
 
-// Cache implements host.Cacher.
+// Cache implements builtin.Cacher.
 func (d *Directory) Cache(user presence.UserID, e *model.Entry) { d.Entries.Put(user, d.ours(e)) }
 
-// Uncache implements host.Cacher.
+// Uncache implements builtin.Cacher.
 func (d *Directory) Uncache(user presence.UserID, e *model.Entry) { d.Entries.Drop(user, d.ours(e)) }
 
 // ours returns e with this instance as the user's home.
@@ -83,12 +84,12 @@ func (d *Directory) ours(e *model.Entry) *model.Entry {
 	return &mine
 }
 
-// Locate implements host.Locator. It is asked about users without an actor here. An
+// Locate implements builtin.Locator. It is asked about users without an actor here. An
 // entry that names this instance, or a dead one, is left over from a user who is
 // offline, so only entries of other living instances count. In a cluster, so do those of
 // users whose actor is about to start, here or in place of a dead node's.
-func (d *Directory) Locate(ctx context.Context, _ presence.UserID, ids []presence.UserID, names []presence.PublicID) *actors.Located {
-	located, r := &actors.Located{Asked: ids}, d.router.Load()
+func (d *Directory) Locate(ctx context.Context, _ presence.UserID, ids []presence.UserID, names []presence.PublicID) *protocol.Located {
+	located, r := &protocol.Located{Asked: ids}, d.router.Load()
 	if r != nil && slices.Contains(names, "") {
 		names, located.Partial = r.complete(ctx, ids, names)
 	}
@@ -137,7 +138,7 @@ func (r *Router) complete(ctx context.Context, ids []presence.UserID, names []pr
 
 // search asks the other nodes for the users that the cache does not show. It
 // reports whether all nodes were asked and have answered.
-func (d *Directory) search(ctx context.Context, r *Router, located *actors.Located) bool {
+func (d *Directory) search(ctx context.Context, r *Router, located *protocol.Located) bool {
 	online := slices.Sorted(slices.Values(located.Online))
 	missing := slices.DeleteFunc(slices.Clone(located.Asked), func(id presence.UserID) bool {
 		_, found := slices.BinarySearch(online, id)
@@ -165,7 +166,7 @@ func (d *Directory) Unsure() bool { return d.Now().UnixMilli() < d.unsure.Load()
 
 func (d *Directory) tell(user presence.UserID, m actors.Message) {
 	if users := d.Users(); users != nil {
-		users.Send(actors.User(user), m)
+		users.Send(protocol.User(user), m)
 	}
 }
 
@@ -207,8 +208,8 @@ func (d *Directory) resyncLost() {
 // repair has a user whose entry was missing find their friends and publish their view again.
 // The entry may have been deleted by a second session, which then also reported the view as ended.
 func (d *Directory) repair(user presence.UserID) {
-	d.tell(user, &actors.Resync{})
-	d.tell(user, &actors.Review{})
+	d.tell(user, &protocol.Resync{})
+	d.tell(user, &protocol.Review{})
 }
 
 // Close stops the Directory's timer. The cache must be closed before.
@@ -236,7 +237,7 @@ func (d *Directory) Superseded(user presence.UserID, by model.Instance, session 
 	} else if !r.isSelf(by) { // claims number the sessions
 		r.noteMoved(user, Home{by, session})
 	}
-	d.tell(user, &actors.Superseded{Session: session})
+	d.tell(user, &protocol.Superseded{Session: session})
 }
 
 // Discontinuity has all users write their entries again.
@@ -268,18 +269,18 @@ func (d *Directory) rewrite(since presence.Millis, pace time.Duration) {
 	if d.loss != nil && time.Since(d.lossAt) <= max(pace, time.Second) { // this round replaces one that may not have ended
 		since = min(since, d.loss.Since)
 	}
-	d.loss, d.lossAt = &actors.CacheLost{Since: since}, time.Now()
+	d.loss, d.lossAt = &protocol.CacheLost{Since: since}, time.Now()
 	users.Everyone(pace, d.loss)
 }
 
 // recentLoss returns the loss of entries that nodes may still be repairing, or nil.
-func (d *Directory) recentLoss() *actors.CacheLost {
+func (d *Directory) recentLoss() *protocol.CacheLost {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.recentLossLocked()
 }
 
-func (d *Directory) recentLossLocked() *actors.CacheLost {
+func (d *Directory) recentLossLocked() *protocol.CacheLost {
 	if time.Since(d.lossAt) > d.RenewEvery+noticeWithin {
 		return nil
 	}

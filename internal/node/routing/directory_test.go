@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
@@ -110,7 +111,7 @@ func TestDirectory_ALaterSessionEndsTheLocalOne(t *testing.T) {
 	require.Empty(t, raised, "the user is there now")
 	d.Superseded(7, n1, 100)
 	require.Equal(t, []model.Session{100}, raised, "nobody is there: the next session here must be later")
-	require.Equal(t, []actors.Message{&actors.Superseded{Session: 99}, &actors.Superseded{Session: 100}}, in.take())
+	require.Equal(t, []actors.Message{&protocol.Superseded{Session: 99}, &protocol.Superseded{Session: 100}}, in.take())
 }
 
 func TestDirectory_OnlyAnUnexplainedLossCausesAResync(t *testing.T) {
@@ -124,15 +125,15 @@ func TestDirectory_OnlyAnUnexplainedLossCausesAResync(t *testing.T) {
 		since := presence.Millis(time.Now().Add(-noticeWithin).UnixMilli())
 		d.Lost(8)
 		time.Sleep(2 * time.Minute)
-		require.Equal(t, []actors.Message{&actors.CacheLost{Since: since}}, in.take())
+		require.Equal(t, []actors.Message{&protocol.CacheLost{Since: since}}, in.take())
 		require.False(t, d.Unsure())
 
 		d.Lost(7)
 		time.Sleep(time.Minute)
-		require.Equal(t, []actors.Message{&actors.Resync{}, &actors.Review{}}, in.take())
+		require.Equal(t, []actors.Message{&protocol.Resync{}, &protocol.Review{}}, in.take())
 
 		d.Discontinuity("a", redisbridge.EntriesExpired)
-		require.Equal(t, []actors.Message{&actors.CacheLost{}}, in.take(), "everybody looks again")
+		require.Equal(t, []actors.Message{&protocol.CacheLost{}}, in.take(), "everybody looks again")
 	})
 }
 

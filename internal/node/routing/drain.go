@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/work/task"
 )
 
@@ -59,9 +59,9 @@ func (r *Router) Drain(ctx context.Context, reason string) {
 	if err := r.moveAll(ctx, r.Sockets.DrainBy, reason); err != nil {
 		r.cfg.Log.Warn("some users were not handed over; other nodes resume them from the location cache", "users", r.Host.Users(), "err", err)
 	}
-	for r.Host.Count(actors.RoomKind) > 0 { // they are storing their messages for the next owners
+	for r.Host.Count(protocol.RoomKind) > 0 { // they are storing their messages for the next owners
 		if !task.Pause(ctx, drainPoll) {
-			r.cfg.Log.Warn("some rooms may lose their recent messages; check the database, or raise node.drain_within", "rooms", r.Host.Count(actors.RoomKind))
+			r.cfg.Log.Warn("some rooms may lose their recent messages; check the database, or raise node.drain_within", "rooms", r.Host.Count(protocol.RoomKind))
 			return
 		}
 	}

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
@@ -18,17 +19,22 @@ const (
 	sessionRetry  = 50 * time.Millisecond
 )
 
-// Fencer implements host.Fencer. It asks the database, because the location cache forgets a
+// Fencer implements port.Fencer. It asks the database, because the location cache forgets a
 // session that has ended.
 type Fencer struct {
 	*fence.Fence
 	Store store.SessionReader
 }
 
-// Outdated implements host.Fencer. An actor ignores Superseded unless the session is a later
+// Outdated implements port.Fencer. An actor ignores Superseded unless the session is a later
 // one. If the database does not answer, any session may be outdated, and all end.
-func (f Fencer) Outdated(users []presence.UserID) (messages []actors.Delivery) {
-	users = slices.DeleteFunc(users, presence.UserID.Guest)
+func (f Fencer) Outdated(ids []uint64) (messages []transit.Delivery) {
+	var users []presence.UserID
+	for _, id := range ids {
+		if user := presence.UserID(id); !user.Guest() {
+			users = append(users, user)
+		}
+	}
 	var err error
 	for some := range slices.Chunk(users, sessionBatch) {
 		var sessions []store.LastSession
@@ -37,12 +43,12 @@ func (f Fencer) Outdated(users []presence.UserID) (messages []actors.Delivery) {
 		}
 		if err != nil {
 			for _, user := range some {
-				messages = append(messages, actors.Delivery{To: actors.User(user), Message: &actors.Fenced{}})
+				messages = append(messages, transit.Delivery{To: protocol.User(user), Message: &protocol.Fenced{}})
 			}
 			continue
 		}
 		for _, s := range sessions {
-			messages = append(messages, actors.Delivery{To: actors.User(s.User), Message: &actors.Superseded{Session: s.Session}})
+			messages = append(messages, transit.Delivery{To: protocol.User(s.User), Message: &protocol.Superseded{Session: s.Session}})
 		}
 	}
 	return messages

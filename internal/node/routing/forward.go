@@ -9,14 +9,14 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/peer"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 )
 
-// forwardCall brings an actors.Forward, in CBOR, to the user's new home.
+// forwardCall brings an protocol.Forward, in CBOR, to the user's new home.
 const forwardCall peer.Call[[]byte, struct{}] = "forward"
 
 // After a partition, Redis can name a user's new home before gossip has found that node again.
@@ -37,7 +37,7 @@ type forwarded struct {
 
 // Forward passes a report on to the node to which its user has moved. The fixes are in
 // history whether or not that succeeds.
-func (d *Directory) Forward(ctx context.Context, f actors.Forward) (struct{}, error) {
+func (d *Directory) Forward(ctx context.Context, f protocol.Forward) (struct{}, error) {
 	r := d.router.Load()
 	left, _ := r.departure(f.User)
 	if left.to.Instance.Name == "" {
@@ -80,14 +80,14 @@ func (r *Router) resend(ctx context.Context) {
 }
 
 func (r *Router) takeReport(ctx context.Context, data []byte) (struct{}, error) {
-	var f actors.Forward
+	var f protocol.Forward
 	if cbor.Unmarshal(data, &f) != nil || f.Report == nil || f.Report.Batch == nil {
 		return struct{}{}, errors.New("malformed report")
 	}
 	unlock, err := r.lock(ctx, f.User) // waits for the claim
 	if err == nil {
 		defer unlock()
-		r.Host.Send(actors.User(f.User), r.Screen(f.Report))
+		r.Host.Send(protocol.User(f.User), r.Screen(f.Report))
 	}
 	return struct{}{}, err
 }

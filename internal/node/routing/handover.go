@@ -8,6 +8,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
@@ -17,7 +18,7 @@ import (
 )
 
 // offerCall asks a home whether a user may follow a socket.
-const offerCall peer.Call[offerRequest, actors.Mobility] = "offer"
+const offerCall peer.Call[offerRequest, protocol.Mobility] = "offer"
 
 // A user who is busy at the old home is waited for. After that the socket is proxied.
 const (
@@ -39,7 +40,7 @@ type handOverRequest struct {
 
 // transfer is a checkpoint between two nodes.
 type transfer struct {
-	actors.Checkpoint
+	protocol.Checkpoint
 	Log   int64                        // the position in the change log that Carried reflects
 	Nodes map[mesh.Node]model.Instance // what the old home's node numbers mean
 
@@ -53,8 +54,8 @@ func (r *Router) follows(ctx context.Context, q ports.RouteQuery, home *cluster.
 	}
 	for range offerAttempts {
 		answer, err := offerCall.Ask(ctx, r.Peers, home.Node, offerRequest{q.User, q.Device})
-		if err != nil || answer != actors.MoveLater {
-			return err == nil && answer == actors.MoveNow
+		if err != nil || answer != protocol.MoveLater {
+			return err == nil && answer == protocol.MoveNow
 		}
 		if !task.Pause(ctx, offerPause) {
 			break
@@ -63,23 +64,23 @@ func (r *Router) follows(ctx context.Context, q ports.RouteQuery, home *cluster.
 	return false
 }
 
-func (r *Router) answerOffer(ctx context.Context, q offerRequest) (actors.Mobility, error) {
+func (r *Router) answerOffer(ctx context.Context, q offerRequest) (protocol.Mobility, error) {
 	if r.yielding() {
-		return actors.MoveNow, nil
+		return protocol.MoveNow, nil
 	}
 	r.mu.Lock()
 	claiming := r.claiming[q.User] != nil
 	r.mu.Unlock()
-	answer, err := r.Host.Ask(ctx, actors.User(q.User), func(ask actors.Ask) actors.Message {
-		return &actors.Offer{Ask: ask, Device: q.Device}
+	answer, err := r.Host.Ask(ctx, protocol.User(q.User), func(ask actors.Ask) actors.Message {
+		return &protocol.Offer{Ask: ask, Device: q.Device}
 	})
 	if errors.Is(err, host.ErrNoActor) || errors.Is(err, host.ErrStopped) {
 		if claiming { // its actor is about to start
-			return actors.MoveLater, nil
+			return protocol.MoveLater, nil
 		}
-		return actors.MoveNow, nil
+		return protocol.MoveNow, nil
 	}
-	mobility, _ := answer.(actors.Mobility)
+	mobility, _ := answer.(protocol.Mobility)
 	return mobility, err
 }
 
@@ -87,15 +88,15 @@ func (r *Router) answerOffer(ctx context.Context, q offerRequest) (actors.Mobili
 func (r *Router) handOver(ctx context.Context, q handOverRequest) (*transfer, error) {
 	r.noteMoved(q.User, Home{q.To, q.Session})
 	owed := r.Directory.owesResync(q.User)
-	answer, err := r.Host.Ask(ctx, actors.User(q.User), func(ask actors.Ask) actors.Message {
-		return &actors.HandOver{Ask: ask, Session: q.Session, Device: q.Device}
+	answer, err := r.Host.Ask(ctx, protocol.User(q.User), func(ask actors.Ask) actors.Message {
+		return &protocol.HandOver{Ask: ask, Session: q.Session, Device: q.Device}
 	})
 	if next, _ := r.Member(q.To); next != nil {
 		r.arrivals[next.Node].Add(1)
 		r.passAlerts(ctx, next.Node, q.User) // before the new session reads the user's places, or adds alerts
 	}
 	left, _ := r.departure(q.User)
-	c, _ := answer.(*actors.Checkpoint)
+	c, _ := answer.(*protocol.Checkpoint)
 	if errors.Is(err, host.ErrNoActor) || errors.Is(err, host.ErrStopped) {
 		c, err = left.parked, nil
 	}
@@ -138,7 +139,7 @@ func (r *Router) fetch(ctx context.Context, q ports.RouteQuery, held *model.Entr
 			held.Until, resumable = max(held.Until, presence.Millis(r.cfg.Now().Add(r.cfg.Grace).UnixMilli())), true
 		}
 		// The old session may still run, and would notice only at its next cache write.
-		r.Host.Send(actors.Address{Kind: actors.UserKind, Node: old.Node, ID: uint64(q.User)}, &actors.Superseded{Session: next})
+		r.Host.Send(actors.Address{Kind: protocol.UserKind, Node: old.Node, ID: uint64(q.User)}, &protocol.Superseded{Session: next})
 	}
 	if !resumable {
 		return nil
@@ -153,7 +154,7 @@ func (r *Router) begin(q ports.RouteQuery, session model.Session, t *transfer) {
 	delete(r.moved[0], q.User)
 	delete(r.moved[1], q.User)
 	r.mu.Unlock()
-	to, claimed := actors.User(q.User), &actors.Claimed{User: q.Public, Session: session, Socket: q.Device != ""}
+	to, claimed := protocol.User(q.User), &protocol.Claimed{User: q.Public, Session: session, Socket: q.Device != ""}
 	if t != nil {
 		claimed.Resume = &t.Checkpoint
 		r.notePhone(q.User, &t.Checkpoint, Home{r.Cache.Node(), session})

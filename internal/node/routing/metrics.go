@@ -3,7 +3,7 @@ package routing
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 )
 
 // The reasons for a move.
@@ -39,6 +39,6 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 }
 
 // CountGreetings counts the greetings that a user has repeated.
-func (d *Directory) CountGreetings(n actors.GreetedAgain) {
+func (d *Directory) CountGreetings(n protocol.GreetedAgain) {
 	d.router.Load().metrics.greetings.Add(float64(n))
 }

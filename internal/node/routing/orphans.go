@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
@@ -49,8 +49,8 @@ func (r *Router) resumable(e *model.Entry) bool {
 
 // reconstruct makes a checkpoint from a cache entry. History supplies the whole fix: the
 // entry lacks speed and battery, and may hold only the centre of an area.
-func (r *Router) reconstruct(ctx context.Context, user presence.UserID, e *model.Entry) *actors.Checkpoint {
-	c := &actors.Checkpoint{Heard: max(e.TS, e.Rested), Still: e.Rested != 0, Tracked: e.Until != 0, Lasts: e.Lasts, Until: r.onlineUntil(e), Radius: e.Radius, CutOff: true}
+func (r *Router) reconstruct(ctx context.Context, user presence.UserID, e *model.Entry) *protocol.Checkpoint {
+	c := &protocol.Checkpoint{Heard: max(e.TS, e.Rested), Still: e.Rested != 0, Tracked: e.Until != 0, Lasts: e.Lasts, Until: r.onlineUntil(e), Radius: e.Radius, CutOff: true}
 	var page store.HistoryPage
 	if !presence.IsSet(e.Accuracy) || !r.Busy() { // with an accuracy, the position is exact; waiting logins matter more than the rest
 		page, _ = r.Store.Query(ctx, store.HistoryQuery{User: user, From: e.TS, Limit: 16}) // on an error, the entry must do

@@ -3,7 +3,7 @@ package routing
 import (
 	"encoding/binary"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -13,8 +13,8 @@ import (
 const packedFriend = 8 + 8 + 4 + 1
 
 // plainFriend returns a friend who is out of view and has the default share, as most are.
-func plainFriend(user presence.UserID, version model.Version, rev uint32, node mesh.Node) actors.CarriedFriend {
-	return actors.CarriedFriend{User: user, Version: version, Rev: rev, Node: node, Share: model.Share{Mode: presence.Exact}}
+func plainFriend(user presence.UserID, version model.Version, rev uint32, node mesh.Node) protocol.CarriedFriend {
+	return protocol.CarriedFriend{User: user, Version: version, Rev: rev, Node: node, Share: model.Share{Mode: presence.Exact}}
 }
 
 // pack moves the plain friends into t.Packed, because decoding them from CBOR would be the
@@ -45,7 +45,7 @@ func (t *transfer) unpack() {
 		return
 	}
 	others := t.Carried.Friends
-	all := make([]actors.CarriedFriend, 0, len(others)+len(t.Packed)/packedFriend)
+	all := make([]protocol.CarriedFriend, 0, len(others)+len(t.Packed)/packedFriend)
 	for b := t.Packed; len(b) >= packedFriend; b = b[packedFriend:] {
 		user := presence.UserID(binary.LittleEndian.Uint64(b))
 		version := model.Version(binary.LittleEndian.Uint64(b[8:]))

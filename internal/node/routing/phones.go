@@ -6,14 +6,14 @@ import (
 	"maps"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // notePhone reports the move of a user who has reported over HTTP. Both homes call it, since
 // either may die before it has stored the move.
-func (r *Router) notePhone(user presence.UserID, c *actors.Checkpoint, to Home) {
+func (r *Router) notePhone(user presence.UserID, c *protocol.Checkpoint, to Home) {
 	if c.Tracked {
 		r.Directory.PhoneMoved(user, to)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -72,7 +73,7 @@ func (r *Router) shedPhones(ctx context.Context, shares map[mesh.Node]int, pace 
 func (r *Router) findPhones(ctx context.Context, n int) (phones []presence.UserID) {
 	candidates, _ := r.Host.Sample(ctx, searchFactor*n)
 	for _, id := range slices.DeleteFunc(candidates, presence.UserID.Guest) {
-		answer, _ := r.Host.Ask(ctx, actors.User(id), func(ask actors.Ask) actors.Message { return &actors.Inspect{Ask: ask} })
+		answer, _ := r.Host.Ask(ctx, protocol.User(id), func(ask actors.Ask) actors.Message { return &protocol.Inspect{Ask: ask} })
 		// A user who is not tracked has lost a socket, and moves with the next one.
 		if s, _ := answer.(user.Snapshot); s.Tracked && s.Connections == 0 {
 			phones = append(phones, id)

@@ -11,9 +11,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/internal/mesh"
@@ -41,7 +41,7 @@ type Config struct {
 
 // Ports is what a Router needs of its node.
 type Ports struct {
-	Host      *host.Host
+	Host      *hosting.Host
 	Store     Store
 	Cache     *redisbridge.Cache
 	Directory *Directory
@@ -59,7 +59,7 @@ type Ports struct {
 	// Elsewhere asks all other nodes for these users. complete is false if one did not answer.
 	Elsewhere func(context.Context, []presence.UserID) (found map[presence.UserID]Home, complete bool)
 	// Screen removes the fixes that a hold withholds from a forwarded report.
-	Screen func(*actors.Report) *actors.Report
+	Screen func(*protocol.Report) *protocol.Report
 	// Ready reports whether this node accepts clients.
 	Ready func() bool
 	// Busy reports whether a client that connects now would have to wait for others.
@@ -198,7 +198,7 @@ func (r *Router) renew(ctx context.Context) {
 	for {
 		select {
 		case <-renew.C:
-			r.Host.Everyone(every/2, &actors.Renew{Idle: presence.Millis(every.Milliseconds())})
+			r.Host.Everyone(every/2, &protocol.Renew{Idle: presence.Millis(every.Milliseconds())})
 		case <-forget.C:
 			r.mu.Lock()
 			r.moved[0], r.moved[1] = map[presence.UserID]*departure{}, r.moved[0]

@@ -4,10 +4,11 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/instance"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/liveness"
@@ -18,7 +19,7 @@ import (
 
 // Overview implements ports.Cluster for a node without Redis.
 type Overview struct {
-	Host     *host.Host
+	Host     *hosting.Host
 	Ready    *Readiness
 	Config   *config.Config
 	Usage    func() ports.Usage
@@ -75,8 +76,8 @@ func describe(own nodeStatus) ports.ClusterInfo {
 func (c Overview) status(looks *reaper.Snapshot, redisDown bool) nodeStatus {
 	s := nodeStatus{Member: ports.Member{
 		Instance: c.Instance(), Address: c.URL(), State: "live", Version: c.Version, Usage: c.Usage(),
-		Users: c.Host.Users(), Rooms: c.Host.Count(actors.RoomKind), Cells: c.Host.Count(actors.CellKind),
-	}, Actors: c.Actors(c.Host)}
+		Users: c.Host.Users(), Rooms: c.Host.Count(protocol.RoomKind), Cells: c.Host.Count(protocol.CellKind),
+	}, Actors: c.Actors(c.Host.Host)}
 	s.Problems = c.ownProblems(s.Member.Usage, redisDown)
 	for _, f := range slices.Concat(c.Findings(), c.Ready.Work.Tokens.Findings()) {
 		if p := problem(f.Code, s.Member.Instance.Name, f.Predicate); f.Warning {

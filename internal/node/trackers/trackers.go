@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/node/holds"
@@ -41,7 +41,7 @@ type Trackers struct {
 
 	store database.DB
 	*dropLog
-	host    *host.Host
+	host    *hosting.Host
 	homes   homes
 	stale   time.Duration
 	now     func() time.Time
@@ -52,7 +52,7 @@ type Trackers struct {
 }
 
 // New returns the trackers of a single node.
-func New(db database.DB, h *host.Host, stale time.Duration, now func() time.Time, log *slog.Logger) *Trackers {
+func New(db database.DB, h *hosting.Host, stale time.Duration, now func() time.Time, log *slog.Logger) *Trackers {
 	t := &Trackers{
 		store: db, dropLog: newDropLog(db), host: h, stale: stale, now: now, log: log, homes: alone{},
 		stopped: make(chan []presence.UserID, 1),
@@ -204,7 +204,7 @@ func (t *Trackers) restoreOne(ctx context.Context, last *store.Tracker) error {
 		if home, err := t.homes.claim(ctx, t, last.User); !home {
 			return err
 		}
-		to := actors.User(last.User)
+		to := protocol.User(last.User)
 		_ = t.host.Admit(ctx, to)
 		m := user.NewReport(t.Holds.Screen(b))
 		m.Heard = last.Heard

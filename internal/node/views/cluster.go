@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/membership"
@@ -41,7 +41,7 @@ func (v *Views) Serve(peers *peer.Net) {
 
 // Here implements routing.Ports.Here.
 func (v *Views) Here(ctx context.Context, user presence.UserID) (model.Session, error) {
-	s, _, err := v.local(ctx, user, actors.Inspect{})
+	s, _, err := v.local(ctx, user, protocol.Inspect{})
 	return s.Session, err
 }
 

@@ -6,10 +6,10 @@ import (
 	"runtime"
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -34,7 +34,7 @@ func (i Inspector) Sample(ctx context.Context, n int) (out ports.Sample, err err
 	}
 	states := make([]presence.State, len(ids))
 	err = spread.Do(len(ids), Askers, func(k int) error {
-		s, here, err := i.local(ctx, ids[k], actors.Inspect{})
+		s, here, err := i.local(ctx, ids[k], protocol.Inspect{})
 		if states[k] = s.State; !here {
 			states[k] = presence.Offline // stopped meanwhile
 		}
@@ -64,7 +64,7 @@ func (i Inspector) Look(ctx context.Context, public presence.PublicID) (ports.Us
 	if ids[0] == 0 {
 		return ports.UserLook{}, ports.ErrNotFound
 	}
-	s, here, err := i.local(ctx, ids[0], actors.Inspect{Closely: true})
+	s, here, err := i.local(ctx, ids[0], protocol.Inspect{Closely: true})
 	if err != nil {
 		return ports.UserLook{}, err
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
@@ -34,7 +34,7 @@ func (v *Views) localSides(ctx context.Context, pair [2]store.UserRef) (sides [2
 		if s.Refusal = v.Refusals.Last(u.Public); u.ID == 0 {
 			continue
 		}
-		if s.Snapshot, _, err = v.local(ctx, u.ID, actors.Inspect{Closely: true}); err != nil {
+		if s.Snapshot, _, err = v.local(ctx, u.ID, protocol.Inspect{Closely: true}); err != nil {
 			return sides, err
 		}
 		s.Sees = slices.ContainsFunc(s.Near, func(n model.Near) bool { return n.Position.User == other.Public })

@@ -13,6 +13,8 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/actor/hosting"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
@@ -46,7 +48,7 @@ type Views struct {
 	Refusals *edge.Refusals
 	Holds    interface{ Withholds(presence.UserID) bool }
 
-	host   *host.Host
+	host   *hosting.Host
 	names  *account.Names
 	node   func() model.Instance
 	others others
@@ -73,14 +75,14 @@ func (alone) locate(context.Context, []presence.UserID, []presence.PublicID, boo
 }
 
 // New returns the views of a single node.
-func New(h *host.Host, names *account.Names, node func() model.Instance) *Views {
+func New(h *hosting.Host, names *account.Names, node func() model.Instance) *Views {
 	return &Views{host: h, names: names, node: node, others: alone{}}
 }
 
 // Nearby returns the user's view. After a change of homes it waits until that is complete.
 func (v *Views) Nearby(ctx context.Context, id presence.UserID) ([]model.Near, error) {
 	for {
-		s, here, err := v.local(ctx, id, actors.Inspect{Shown: true})
+		s, here, err := v.local(ctx, id, protocol.Inspect{Shown: true})
 		if !here && err == nil && v.others.justLeft(id) { // the view is not empty, only elsewhere
 			return nil, routing.ErrMoving
 		}
@@ -122,7 +124,7 @@ func (v *Views) Presence(ctx context.Context, users []presence.PublicID) ([]port
 
 // Inspect asks the user's actor, on any node. there is false if none answered.
 func (v *Views) Inspect(ctx context.Context, id presence.UserID, closely bool) (s user.Snapshot, there bool, err error) {
-	if s, there, err = v.local(ctx, id, actors.Inspect{Closely: closely}); there || err != nil {
+	if s, there, err = v.local(ctx, id, protocol.Inspect{Closely: closely}); there || err != nil {
 		return s, there, err
 	}
 	found, _ := v.others.remote(ctx, []presence.UserID{id}, closely)
@@ -209,7 +211,7 @@ func (v *Views) residents(ctx context.Context, q inspectRequest) (residentsByID,
 		if q.Users[i] == 0 {
 			return nil
 		}
-		s, here, err := v.local(ctx, q.Users[i], actors.Inspect{Closely: q.Closely})
+		s, here, err := v.local(ctx, q.Users[i], protocol.Inspect{Closely: q.Closely})
 		if here {
 			mu.Lock()
 			defer mu.Unlock()
@@ -220,8 +222,8 @@ func (v *Views) residents(ctx context.Context, q inspectRequest) (residentsByID,
 }
 
 // local asks the user's actor on this node. here is false if there is none.
-func (v *Views) local(ctx context.Context, id presence.UserID, how actors.Inspect) (s user.Snapshot, here bool, err error) {
-	answer, err := v.host.Ask(ctx, actors.User(id), func(ask actors.Ask) actors.Message {
+func (v *Views) local(ctx context.Context, id presence.UserID, how protocol.Inspect) (s user.Snapshot, here bool, err error) {
+	answer, err := v.host.Ask(ctx, protocol.User(id), func(ask actors.Ask) actors.Message {
 		how.Ask = ask
 		return &how
 	})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -77,7 +78,7 @@ func TestAlerts_ChangingTheRadiusBringsNobodyNear(t *testing.T) {
 	require.Equal(t, "near true", w.pushedTo(ann))
 	for range 3 {
 		for _, r := range []float32{1000, w.cfg.Radius} {
-			w.Send(ann.address(), &actors.SetRadius{Conn: ann.conn, Radius: r})
+			w.Send(ann.address(), &protocol.SetRadius{Conn: ann.conn, Radius: r})
 			w.stay(ann, 0)
 			w.stay(bob, 3)
 		}
@@ -151,7 +152,7 @@ func TestAlerts_ACoarseFixFarAwayCancelsAnArrival(t *testing.T) {
 	w.RunFor(20 * time.Second)
 	bob.seq++
 	w.report(bob, model.Fix{At: geo.Offset(lastHome, 12000, 0), Seq: bob.seq, TS: w.now(), Accuracy: 1500, Battery: .5})
-	w.Send(bob.address(), &actors.Rest{Device: "phone", Conn: bob.conn})
+	w.Send(bob.address(), &protocol.Rest{Device: "phone", Conn: bob.conn})
 	w.RunFor(time.Minute)
 	assert.Empty(t, w.heard(ann))
 }
@@ -165,10 +166,10 @@ func TestAlerts_ARestDoesNotConfirmARestoredJump(t *testing.T) {
 	jump := model.Fix{At: bob.fix(900), Seq: bob.seq, TS: w.now()}
 	w.RunFor(5 * time.Second)
 	w.Crash(bob.address())
-	w.Start(bob.address(), &actors.Claimed{User: bob.name, Resume: &actors.Checkpoint{Fixes: []model.Fix{jump}, Heard: jump.TS, Until: jump.TS + 600_000}})
+	w.Start(bob.address(), &protocol.Claimed{User: bob.name, Resume: &protocol.Checkpoint{Fixes: []model.Fix{jump}, Heard: jump.TS, Until: jump.TS + 600_000}})
 	w.RunFor(20 * time.Second)
 	bob.connect()
-	w.Send(bob.address(), &actors.Rest{Device: "phone", Conn: bob.conn})
+	w.Send(bob.address(), &protocol.Rest{Device: "phone", Conn: bob.conn})
 	w.RunFor(time.Minute)
 	assert.Empty(t, w.heard(ann))
 }
@@ -195,7 +196,7 @@ func TestAlerts_AnSOSIgnoresOlderFixes(t *testing.T) {
 	w, ann, bob := annAndBob(t)
 	bob.fix(0)
 	w.RunFor(time.Second)
-	old, _ := w.Ask(bob.address(), func(ask actors.Ask) actors.Message { return &actors.AskPosition{Ask: ask} }).(actors.OwnPosition)
+	old, _ := w.Ask(bob.address(), func(ask actors.Ask) actors.Message { return &protocol.AskPosition{Ask: ask} }).(protocol.OwnPosition)
 	w.sos(bob, true)
 	w.stay(bob, 2)
 	w.done(w.db.Observe(t.Context(), []*model.Observation{{Kind: model.SOSAlert, User: bob.id, Fix: old.Fix}}, w.rules()))

@@ -12,6 +12,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/alerts"
@@ -45,13 +47,13 @@ func newAlertWorld(t *testing.T, db lastDB, seed uint64, people int) *alertWorld
 	w.accounts.InspectAll = func(_ context.Context, ids []presence.UserID) (map[presence.UserID]user.Snapshot, []string, error) {
 		states := map[presence.UserID]user.Snapshot{}
 		for _, id := range ids {
-			if s, ok := w.Ask(actors.User(id), func(ask actors.Ask) actors.Message { return &actors.Inspect{Ask: ask} }).(user.Snapshot); ok {
+			if s, ok := w.Ask(protocol.User(id), func(ask actors.Ask) actors.Message { return &protocol.Inspect{Ask: ask} }).(user.Snapshot); ok {
 				states[id] = s
 			}
 		}
 		return states, nil, nil
 	}
-	w.accounts.Committed = func(ctx context.Context, c *store.Change, messages []actors.Delivery) error {
+	w.accounts.Committed = func(ctx context.Context, c *store.Change, messages []transit.Delivery) error {
 		for _, d := range messages {
 			w.Send(d.To, d.Message)
 		}
@@ -78,14 +80,14 @@ func (w *alertWorld) watch(from actors.Address, e *actors.Effect) {
 			require.NoError(w.t, w.db.Observe(w.t.Context(), []*model.Observation{request}, w.rules()))
 			w.After(0, w.follow)
 		}
-	case actors.ReadWatchlist:
+	case protocol.ReadWatchlist:
 		w.calls++
 		list, err := w.db.Watchlist(w.t.Context(), request.User)
 		life := w.Life(from)
 		w.After(0, func() { w.Answer(from, life, &actors.Result{Request: request, Value: list, Err: err}) })
 	}
-	if e.Kind == actors.Notify && e.Notice.Kind == model.Alerted {
-		w.frames[presence.UserID(from.ID)] = append(w.frames[presence.UserID(from.ID)], *e.Notice.Alert)
+	if e.Kind == protocol.NotifyEffect && protocol.ArgsOf(e).Notice.Kind == model.Alerted {
+		w.frames[presence.UserID(from.ID)] = append(w.frames[presence.UserID(from.ID)], *protocol.ArgsOf(e).Notice.Alert)
 	}
 }
 
@@ -129,7 +131,7 @@ func (w *alertWorld) choose(u *lastUser, c model.AlertChoice) {
 }
 
 func (w *alertWorld) sos(u *lastUser, on bool) int {
-	p, _ := w.Ask(u.address(), func(ask actors.Ask) actors.Message { return &actors.AskPosition{Ask: ask} }).(actors.OwnPosition)
+	p, _ := w.Ask(u.address(), func(ask actors.Ask) actors.Message { return &protocol.AskPosition{Ask: ask} }).(protocol.OwnPosition)
 	friends, err := w.db.SetSOS(w.t.Context(), &model.Observation{User: u.id, On: on, Fix: p.Fix, Cell: p.Cell}, w.rules())
 	w.done(err)
 	return friends
@@ -321,8 +323,8 @@ func TestAlerts_ARestoredPositionCausesNoEvent(t *testing.T) {
 	jump := model.Fix{At: bob.fix(900), Seq: bob.seq, TS: w.now()}
 	w.RunFor(5 * time.Second)
 	for _, restore := range []actors.Message{
-		&actors.Claimed{User: bob.name, Resume: &actors.Checkpoint{Fixes: []model.Fix{jump}, Heard: jump.TS, Until: jump.TS + 600_000}},
-		&actors.Report{Heard: jump.TS, Batch: &model.Batch{User: bob.id, Device: "phone", Fixes: []model.Fix{jump}}},
+		&protocol.Claimed{User: bob.name, Resume: &protocol.Checkpoint{Fixes: []model.Fix{jump}, Heard: jump.TS, Until: jump.TS + 600_000}},
+		&protocol.Report{Heard: jump.TS, Batch: &model.Batch{User: bob.id, Device: "phone", Fixes: []model.Fix{jump}}},
 	} {
 		w.Crash(bob.address())
 		w.Start(bob.address(), restore)

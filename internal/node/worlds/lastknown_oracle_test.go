@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
@@ -200,7 +201,7 @@ func (o *lastOracle) check(viewer *lastUser, when string) {
 		shareEnded = !maps.Equal(before, o.shares)
 	}
 	near := map[presence.PublicID]bool{}
-	for _, n := range o.Ask(viewer.address(), func(a actors.Ask) actors.Message { return &actors.Inspect{Ask: a} }).(user.Snapshot).Near {
+	for _, n := range o.Ask(viewer.address(), func(a actors.Ask) actors.Message { return &protocol.Inspect{Ask: a} }).(user.Snapshot).Near {
 		near[n.Position.User] = true
 	}
 	for _, u := range o.people {

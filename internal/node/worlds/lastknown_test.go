@@ -11,10 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/lastknown"
 	"github.com/kith-nearby/kith/internal/node/loader"
@@ -24,6 +24,7 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/revtest"
 	"github.com/kith-nearby/kith/internal/testkit/sqlitetest"
+	"github.com/kith-nearby/kith/internal/testkit/worldtest"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -71,7 +72,7 @@ func lastSQLite(t *testing.T) agingSQLite {
 
 // lastWorld runs users' actors in virtual time on a real store. Everybody begins as friends.
 type lastWorld struct {
-	*actorstest.World
+	*worldtest.World
 	t        *testing.T
 	db       lastDB
 	age      *revtest.Age
@@ -97,7 +98,7 @@ type lastUser struct {
 var lastHome = geo.Point{Lat: 48e7, Lng: 11e7}
 
 func newLastWorld(t *testing.T, db lastDB, seed uint64, people int) *lastWorld {
-	w := &lastWorld{World: actorstest.NewWorld(seed, time.Date(2026, 11, 30, 12, 1, 0, 0, time.UTC)), t: t, db: db, cfg: user.Default()}
+	w := &lastWorld{World: worldtest.NewWorld(seed, time.Date(2026, 11, 30, 12, 1, 0, 0, time.UTC)), t: t, db: db, cfg: user.Default()}
 	w.cfg.Far, w.cfg.LastKnown, w.cfg.MaxSpeed = true, 2*time.Hour, 0
 	w.Loader, w.Watch, w.age = w, w.watch, revtest.Begin(seed, db.skipRevisions)
 	w.Factory = func(to actors.Address, now time.Time) actors.Core {
@@ -123,11 +124,11 @@ func newLastWorld(t *testing.T, db lastDB, seed uint64, people int) *lastWorld {
 
 func (w *lastWorld) now() presence.Millis { return presence.Millis(w.Now.UnixMilli()) }
 
-func (w *lastWorld) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
+func (w *lastWorld) LoadFriends(id presence.UserID) *protocol.FriendsLoaded {
 	return loader.Loader{Store: w.db}.LoadFriends(w.t.Context(), id)
 }
 
-func (w *lastWorld) LoadFriend(id, friend presence.UserID) *actors.FriendLoaded {
+func (w *lastWorld) LoadFriend(id, friend presence.UserID) *protocol.FriendLoaded {
 	return loader.Loader{Store: w.db}.LoadFriend(w.t.Context(), id, friend)
 }
 
@@ -136,7 +137,7 @@ func (w *lastWorld) watch(from actors.Address, e *actors.Effect) {
 	case *model.LastKnown:
 		w.saved = append(w.saved, request)
 		require.NoError(w.t, w.db.SaveLastKnown(w.t.Context(), []*model.LastKnown{request}))
-	case *actors.ReadLastKnown:
+	case *protocol.ReadLastKnown:
 		w.reads++
 		all, err := w.db.LastKnownOrWithheld(w.t.Context(), request.Viewer, request.Since, w.now())
 		require.NoError(w.t, err)
@@ -147,8 +148,8 @@ func (w *lastWorld) watch(from actors.Address, e *actors.Effect) {
 		w.sends++
 	}
 	for _, u := range w.people {
-		if e.Kind == actors.Push && e.Conn == u.conn && e.Change.Far != nil {
-			u.apply(e.Change.Far)
+		if e.Kind == protocol.PushEffect && protocol.ArgsOf(e).Conn == u.conn && protocol.ArgsOf(e).Change.Far != nil {
+			u.apply(protocol.ArgsOf(e).Change.Far)
 		}
 	}
 }
@@ -169,16 +170,16 @@ func (u *lastUser) apply(c *model.Change) {
 	}
 }
 
-func (u *lastUser) address() actors.Address { return actors.User(u.id) }
+func (u *lastUser) address() actors.Address { return protocol.User(u.id) }
 
 func (u *lastUser) connect() {
 	u.w.conns++
 	u.conn, u.screen = u.w.conns, nil
-	u.w.Start(u.address(), &actors.Attach{Conn: u.conn, Device: "phone"})
+	u.w.Start(u.address(), &protocol.Attach{Conn: u.conn, Device: "phone"})
 }
 
 func (u *lastUser) disconnect() {
-	u.w.Send(u.address(), &actors.Detach{Conn: u.conn})
+	u.w.Send(u.address(), &protocol.Detach{Conn: u.conn})
 	u.conn, u.screen = 0, nil
 }
 
@@ -196,7 +197,7 @@ func (u *lastUser) fixAt(km float64, speed float32) geo.Point {
 	return fix.At
 }
 
-func (u *lastUser) look(on bool) { u.w.Send(u.address(), &actors.WatchFar{Conn: u.conn, On: on}) }
+func (u *lastUser) look(on bool) { u.w.Send(u.address(), &protocol.WatchFar{Conn: u.conn, On: on}) }
 
 // share sets the share with a friend, or with everyone ("").
 func (u *lastUser) share(with presence.PublicID, mode presence.Mode, until presence.Millis, then *presence.Mode) {
@@ -318,7 +319,7 @@ func TestLastKnown_AnUnannouncedFriendGetsNothingFromBefore(t *testing.T) {
 	w.RunFor(w.cfg.StaleAfter)
 	_, err := w.db.Do(t.Context(), store.Befriend, ann.id, bob.id, w.now())
 	require.NoError(t, err)
-	w.Send(bob.address(), &actors.Resync{})
+	w.Send(bob.address(), &protocol.Resync{})
 	w.RunFor(time.Second)
 	bob.share("", presence.None, 0, nil)
 	ann.fix(0)

@@ -15,7 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/instance"
 	"github.com/kith-nearby/kith/actors/ledger"
 	"github.com/kith-nearby/kith/actors/reaper"
@@ -23,6 +22,7 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/account"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
@@ -32,13 +32,14 @@ import (
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/revtest"
+	"github.com/kith-nearby/kith/internal/testkit/worldtest"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // hall is rooms in one history: the real Cores, the real store and what people do there,
 // with a model of Redis. Clients check everything that they are told.
 type hall struct {
-	*actorstest.World
+	*worldtest.World
 	t       testing.TB
 	seed    uint64
 	db      *sqlite.DB
@@ -97,14 +98,14 @@ const grace = 30 * time.Second
 
 func newHall(t testing.TB, db *sqlite.DB, seed uint64) *hall {
 	h := &hall{
-		t: t, seed: seed, db: db, World: actorstest.NewWorld(seed, time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC).Add(time.Duration(seed%100_000)*time.Hour)),
+		t: t, seed: seed, db: db, World: worldtest.NewWorld(seed, time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC).Add(time.Duration(seed%100_000)*time.Hour)),
 		users: user.Default(), room: room.Default(), cfg: registry.Default(), running: map[actors.Address]bool{},
 		conns: map[model.ConnID]*sitter{}, said: map[actors.Ask]*saying{}, log: map[string]string{}, done: map[string]int{},
 		made: map[presence.RoomID]int{},
 	}
 	h.users.Grace, h.users.MaxSpeed = grace, 0
 	h.room.Listed, h.room.LingerWritten = true, 2*time.Minute
-	h.users.RoomCheck, h.room.Silence = actors.RoomCheck, grace+2*actors.RoomCheck
+	h.users.RoomCheck, h.room.Silence = protocol.RoomCheck, grace+2*protocol.RoomCheck
 	h.room.Absence, h.lossy = 2*grace, seed%2 == 0
 	if h.lossy {
 		h.users.RoomsShared, h.room.Shared, h.Faults.Drop = true, true, 0.05
@@ -122,14 +123,14 @@ func newHall(t testing.TB, db *sqlite.DB, seed uint64) *hall {
 	}
 	direct := func(context.Context) error { return nil } // this world has no queue and no change log
 	wishes := loader.Counsel{Store: db, Now: now, Flush: direct, Sync: direct}
-	h.Consult = func(key model.RoomKey, w *actors.RoomWish) *actors.Consulted {
+	h.Consult = func(key model.RoomKey, w *protocol.RoomWish) *protocol.Consulted {
 		if h.Rand.IntN(40) == 0 {
-			return &actors.Consulted{Wish: w, Err: store.ErrUnavailable}
+			return &protocol.Consulted{Wish: w, Err: store.ErrUnavailable}
 		}
 		return wishes.Consult(t.Context(), key, w)
 	}
 	h.Factory, h.Watch, h.Do = h.make, h.watch, h.command
-	h.Stand = func(_ actors.Address, s *registry.Standing) { h.Send(actors.Ledger, &actors.Stood{Standing: *s}) }
+	h.Stand = func(_ actors.Address, s *registry.Standing) { h.Send(protocol.Ledger, &protocol.Stood{Standing: *s}) }
 	h.boot()
 	for i := range 3 {
 		h.ids = append(h.ids, presence.RoomID(fmt.Sprintf("r%d-%d", seed, i)))
@@ -143,16 +144,6 @@ func newHall(t testing.TB, db *sqlite.DB, seed uint64) *hall {
 }
 
 // storeLoader is Loader as a World asks.
-type storeLoader struct{ l loader.Loader }
-
-func (s storeLoader) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
-	return s.l.LoadFriends(context.Background(), id)
-}
-
-func (s storeLoader) LoadFriend(id, friend presence.UserID) *actors.FriendLoaded {
-	return s.l.LoadFriend(context.Background(), id, friend)
-}
-
 func (h *hall) join(p *visitor, devices int) {
 	for range devices {
 		p.devices = append(p.devices, &sitter{who: p})
@@ -165,16 +156,16 @@ func (h *hall) millis() presence.Millis { return presence.Millis(h.Now.UnixMilli
 func (h *hall) make(to actors.Address, now time.Time) actors.Core {
 	h.running[to] = true
 	switch to.Kind {
-	case actors.RoomKind:
+	case protocol.RoomKind:
 		return room.New(&h.room, model.RoomKey(to.ID))
-	case actors.LedgerKind:
+	case protocol.LedgerKind:
 		if h.lossy {
 			return ledger.NewShared(&h.cfg, func(model.Instance) (mesh.Node, bool) { return 0, false })
 		}
 		return ledger.New(&h.cfg)
-	case actors.InstanceKind:
+	case protocol.InstanceKind:
 		return instance.New(&instance.Config{Config: h.cfg, Name: "n1"}, rand.New(rand.NewPCG(h.Rand.Uint64(), 1)))
-	case actors.ReaperKind:
+	case protocol.ReaperKind:
 		c := reaper.Default()
 		c.Config = h.cfg
 		return reaper.New(&c, rand.New(rand.NewPCG(h.Rand.Uint64(), 2)))
@@ -187,16 +178,16 @@ func (h *hall) boot() {
 	before, err := h.db.LastVisit(h.t.Context())
 	require.NoError(h.t, err)
 	h.After(2*grace, func() { require.NoError(h.t, h.db.EndVisits(h.t.Context(), before)) })
-	h.Start(actors.Reaper, &actors.Begin{})
-	h.Start(actors.Ledger, &actors.Stood{})
-	h.Start(actors.Self, &actors.Begin{})
+	h.Start(protocol.Reaper, &actors.Begin{})
+	h.Start(protocol.Ledger, &protocol.Stood{})
+	h.Start(protocol.Self, &actors.Begin{})
 }
 
 // command does what a Core wants of Redis.
 func (h *hall) command(from actors.Address, c registry.Command) {
 	life := h.Life(from)
 	answer := func(after time.Duration, reply registry.Reply, err error) {
-		h.After(after, func() { h.World.Answer(from, life, &actors.Done{Command: c, Reply: reply, Err: err}) })
+		h.After(after, func() { h.World.Answer(from, life, &protocol.Done{Command: c, Reply: reply, Err: err}) })
 	}
 	switch c.(type) {
 	case registry.Look:
@@ -223,23 +214,23 @@ func (h *hall) command(from actors.Address, c registry.Command) {
 // watch hears what clients are told.
 func (h *hall) watch(from actors.Address, e *actors.Effect) {
 	switch e.Kind {
-	case actors.Tell:
-		if s := h.conns[e.Conn]; s != nil {
+	case protocol.TellEffect:
+		if s := h.conns[protocol.ArgsOf(e).Conn]; s != nil {
 			h.hear(s, e.Value.(*model.RoomNews))
 		}
-	case actors.Close:
-		if s := h.conns[e.Conn]; s != nil {
+	case protocol.CloseEffect:
+		if s := h.conns[protocol.ArgsOf(e).Conn]; s != nil {
 			if s.who.token != "" { // the room is over
 				h.After(0, func() { h.hangUp(s) })
 				return
 			}
-			require.Fail(h.t, "a client was closed", "seed %d: %v %d", h.seed, s.who.public, e.Code)
+			require.Fail(h.t, "a client was closed", "seed %d: %v %d", h.seed, s.who.public, protocol.ArgsOf(e).Code)
 		}
 	case actors.Reply:
 		say := h.said[e.Ask]
-		if a, ok := e.Value.(actors.RoomAnswer); ok && say != nil {
+		if a, ok := e.Value.(protocol.RoomAnswer); ok && say != nil {
 			delete(h.said, e.Ask)
-			if a.Refusal == actors.NotRefused {
+			if a.Refusal == protocol.NotRefused {
 				h.done["message"]++
 				h.written(say.room, a.N, say.by.public, say.text)
 			}
@@ -365,7 +356,7 @@ func (h *hall) connect(s *sitter) {
 	h.last++
 	s.conn, s.views = h.last, map[presence.RoomID]*view{}
 	h.conns[s.conn] = s
-	h.Start(actors.User(p.id), &actors.Attach{Conn: s.conn, Device: model.DeviceID(fmt.Sprint(slices.Index(p.devices, s)))})
+	h.Start(protocol.User(p.id), &protocol.Attach{Conn: s.conn, Device: model.DeviceID(fmt.Sprint(slices.Index(p.devices, s)))})
 	require.NoError(h.t, h.rooms.Attached(h.t.Context(), p.id, s.conn))
 }
 
@@ -373,7 +364,7 @@ func (h *hall) hangUp(s *sitter) {
 	if s.conn == 0 {
 		return
 	}
-	h.Send(actors.User(s.who.id), &actors.Detach{Conn: s.conn})
+	h.Send(protocol.User(s.who.id), &protocol.Detach{Conn: s.conn})
 	delete(h.conns, s.conn)
 	if s.conn = 0; !s.who.online() {
 		s.who.left = h.Now
@@ -459,7 +450,7 @@ func (h *hall) act() {
 		h.say(p, h.where(s, true))
 	case k < 80:
 		at := geo.Point{Lat: int32(h.Rand.IntN(1_000_000)), Lng: int32(p.id % 1000)}
-		h.Start(actors.User(p.id), user.NewReport(&model.Batch{
+		h.Start(protocol.User(p.id), user.NewReport(&model.Batch{
 			User: p.id, Device: "0", Fixes: []model.Fix{{At: at, TS: h.millis()}}, Conn: s.conn, Received: presence.Micros(h.Now.UnixMicro()),
 		}))
 	case k < 95:
@@ -494,7 +485,7 @@ func (h *hall) say(p *visitor, room presence.RoomID) {
 	h.asks++
 	say := &saying{by: p, room: room, text: strconv.Itoa(p.texts)}
 	h.said[1<<40+h.asks] = say
-	h.Send(actors.User(p.id), &actors.Say{Ask: 1<<40 + h.asks, User: p.id, Room: room, Text: say.text})
+	h.Send(protocol.User(p.id), &protocol.Say{Ask: 1<<40 + h.asks, User: p.id, Room: room, Text: say.text})
 }
 
 // run plays a history: a few minutes in which everything goes wrong, then rest.
@@ -516,7 +507,7 @@ func (h *hall) run(age *revtest.Age) {
 		case 3, 4, 5:
 			if look, err := h.db.LookAtRoom(h.t.Context(), pick(h, h.ids), store.Operator, h.millis()); err == nil && h.lossy {
 				h.done["room crash"]++
-				h.Crash(actors.Room(look.Key))
+				h.Crash(protocol.Room(look.Key))
 			}
 		}
 	}

@@ -165,6 +165,6 @@ func TestR12_no_unchecked_assertion_to_a_store_interface(t *testing.T) {
 		{"checked", file, function(store, "if a, ok := db.(store.Push); ok {}"), nil},
 		{"another package", file, function(`"io"`, "g(r.(io.Closer))"), nil},
 		{"a test", "node/x_test.go", unchecked, nil},
-		{"a test kit", "store/storetest/x.go", unchecked, nil},
+		{"a test kit", "internal/store/storetest/x.go", unchecked, nil},
 	})
 }

@@ -20,9 +20,8 @@
 //	R8   Tests do not sleep in real time.
 //	R9   No committed file names a path of somebody's machine, a folder outside the
 //	     repository or the host of a package registry, or puts work off in a comment.
-//	R10  The table in actors/messages.go lists every message and nothing else.
-//	R11  In actors/host only ports*.go import presence or registry, and actors
-//	     gains no effects.
+//	R10  The table in internal/actor/protocol/doc.go lists every message of the server and nothing else.
+//	R11  The runtime imports nothing of the server, and the server gains no effects.
 //	R12  Product code makes no unchecked type assertion to an interface of the store.
 //	R13  No exported declaration reaches a type of the table hiddenTypes, not even
 //	     through unexported fields and methods.

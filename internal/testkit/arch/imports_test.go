@@ -12,12 +12,12 @@ func TestR1_imports_follow_the_table(t *testing.T) {
 	runCases(t, CheckFolders, []breachCase{
 		{"allowed", "actors/user/state.go", importing("kith/actors", "kith/presence", "kith/geo", "time"), nil},
 		{"geo imports nothing", "geo/x.go", importing("kith/presence"), []string{"geo imports presence, but may import only []"}},
-		{"a core and the store", "actors/user/x.go", importing("kith/store"), []string{"actors/user/x.go:5", "move the code"}[:1]},
-		{"wire and the gateway", "wire/x.go", importing("kith/internal/gateway/socket"), []string{"wire imports internal/gateway/socket"}},
+		{"a core and the store", "actors/user/x.go", importing("kith/internal/store"), []string{"actors/user/x.go:5", "move the code"}[:1]},
+		{"wire and the gateway", "internal/wire/x.go", importing("kith/internal/gateway/socket"), []string{"internal/wire imports internal/gateway/socket"}},
 		{"a kit in a test", "actors/user/x_test.go", importing("kith/actors/actorstest"), nil},
 		{"a kit outside of tests", "actors/user/x.go", importing("kith/actors/actorstest"), []string{"imports actors/actorstest"}},
-		{"a kit of another", "cluster/x_test.go", importing("kith/store/storetest"), []string{"imports internal/store/storetest"}},
-		{"the top takes all", "cmd/node/x.go", importing("kith/internal/gateway/socket", "kith/store/sqlite", "kith/actors/user", "kith/node/config"), nil},
+		{"a kit of another", "cluster/x_test.go", importing("kith/internal/store/storetest"), []string{"imports internal/store/storetest"}},
+		{"the top takes all", "cmd/node/x.go", importing("kith/internal/gateway/socket", "kith/internal/store/sqlite", "kith/actors/user", "kith/node/config"), nil},
 		{"below the top", "cmd/node/e2e/x.go", importing("kith/presence"), nil},
 		{"an external test and its own package", "geo/x_test.go", importing("kith/geo"), nil},
 		{"a new folder", "presence/history/x.go", importing(), []string{"presence/history: this folder is new"}},
@@ -78,8 +78,8 @@ func TestR2_arrows_that_must_not_exist(t *testing.T) {
 		{"redisbridge and actors", "redisbridge/x.go", importing("kith/actors"), []string{"Redis is a tool"}},
 		{"gateway and actors", "internal/gateway/socket/x.go", importing("kith/actors"), []string{"ports.go"}},
 		{"gateway's test and the host", "internal/gateway/socket/x_test.go", importing("kith/actors/host"), []string{"ports.go"}},
-		{"a store and the gateway", "store/sqlite/x.go", importing("kith/internal/gateway/socket"), []string{"a database keeps"}},
-		{"presence and the store", "presence/x.go", importing("kith/store"), []string{"a Core has no I/O"}},
+		{"a store and the gateway", "internal/store/sqlite/x.go", importing("kith/internal/gateway/socket"), []string{"a database keeps"}},
+		{"presence and the store", "presence/x.go", importing("kith/internal/store"), []string{"a Core has no I/O"}},
 		{"the top", "internal/gateway/socket/x.go", importing("kith/node"), []string{"wiring is the top"}},
 		{"below the top", "web/x.go", importing("kith/node/config"), []string{"wiring is the top"}},
 		{"the top itself", "cmd/node/x.go", importing("kith/node", "kith/node/config", "kith/actors/user"), nil},
@@ -100,10 +100,10 @@ func TestR3_modules_in_their_one_place(t *testing.T) {
 		{"redis in the top", "cmd/node/x.go", importing(redis), []string{"only [redisbridge] may"}},
 		{"redis in a node's test", "node/x_test.go", importing(redis), []string{"slow to compile"}},
 		{"redis measured by itself", "bench/peer_test.go", importing(redis), nil},
-		{"a prefix is not a module", "wire/x.go", importing("github.com/redis/go-redis-other"), nil},
-		{"testify in a test", "wire/x_test.go", importing("github.com/stretchr/testify/require"), nil},
-		{"testify in a kit", "store/storetest/x.go", importing("github.com/stretchr/testify/require", "testing"), nil},
-		{"testify in the product", "wire/x.go", importing("github.com/stretchr/testify/require"), []string{"and tests] may"}},
+		{"a prefix is not a module", "internal/wire/x.go", importing("github.com/redis/go-redis-other"), nil},
+		{"testify in a test", "internal/wire/x_test.go", importing("github.com/stretchr/testify/require"), nil},
+		{"testify in a kit", "internal/store/storetest/x.go", importing("github.com/stretchr/testify/require", "testing"), nil},
+		{"testify in the product", "internal/wire/x.go", importing("github.com/stretchr/testify/require"), []string{"and tests] may"}},
 		{"miniredis in the product", "redisbridge/x.go", importing("github.com/alicebob/miniredis/v2"), []string{"[internal/standin/memredis and tests] may"}},
 		{"geohash outside of geo", "actors/cell/x.go", importing("github.com/mmcloughlin/geohash"), []string{"geo clamps"}},
 	})
@@ -111,8 +111,10 @@ func TestR3_modules_in_their_one_place(t *testing.T) {
 
 func TestR11_the_runtime_knows_no_users(t *testing.T) {
 	runCases(t, CheckRuntime, []breachCase{
-		{"a port", "actors/host/ports_x.go", importing("kith/presence"), nil},
-		{"the engine", "actors/host/x.go", importing("kith/registry"), []string{"only ports*.go may import registry"}},
-		{"an effect", "actors/x.go", "package actors\nconst (\nA EffectKind = iota" + strings.Repeat("\n_", effectKinds) + "\n)", []string{"a new effect"}},
+		{"the runtime", "actors/host/x.go", importing("kith/actors", "kith/internal/actor/port", "kith/internal/sys/stack"), nil},
+		{"positions", "actors/host/x.go", importing("kith/presence"), []string{"the runtime imports presence"}},
+		{"the server in a port", "internal/actor/port/x.go", importing("kith/internal/actor/protocol"), []string{"add a trait"}},
+		{"the server in a test", "actors/host/x_test.go", importing("kith/internal/actor/builtin"), nil},
+		{"an effect", protocolDir + "/x.go", "package protocol\nconst (\nAnEffect = iota" + strings.Repeat("\n_", serverEffects) + "\n)", []string{"a new effect"}},
 	})
 }

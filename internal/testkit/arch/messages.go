@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	messagesFile = "actors/messages.go"
+	protocolDir  = "internal/actor/protocol"
+	messagesFile = protocolDir + "/doc.go"
 	marker       = "IgnoreDeadLetterLogging"
 )
 
@@ -19,7 +20,7 @@ const (
 func CheckMessages(t *Tree) []Breach {
 	rows, where := t.messageTable()
 	if rows == nil {
-		return []Breach{{messagesFile, "the comment of type Message has no table that begins with the line \"message  from  to  delivery\""}}
+		return []Breach{{messagesFile, "the package comment has no table that begins with the line \"message  from  to  delivery\""}}
 	}
 	messages, breaches := t.messageTypes()
 	for _, name := range slices.Sorted(maps.Keys(messages)) {
@@ -38,8 +39,8 @@ func CheckMessages(t *Tree) []Breach {
 	return breaches
 }
 
-// messageRows captures the rows of the table in the comment of type Message.
-var messageRows = regexp.MustCompile(`//\tmessage +from +to +delivery\n((?://\t.*\n)+)(?://.*\n)*type Message `)
+// messageRows captures the rows of the table in the package comment.
+var messageRows = regexp.MustCompile(`//\tmessage +from +to +delivery\n((?://\t.*\n)+)(?://.*\n)*package `)
 
 // messageTable returns the first column of the table, nil if there is none.
 func (t *Tree) messageTable() (rows []string, where string) {
@@ -54,33 +55,48 @@ func (t *Tree) messageTable() (rows []string, where string) {
 	return rows, fmt.Sprintf("%s:%d", messagesFile, 1+strings.Count(text[:at[1]], "\n"))
 }
 
-// messageTypes returns the types of package actors that are a Message, with
-// where they stand: those with the marker method, and those that embed one. A
-// marker method elsewhere is a breach, for all messages are in one file.
+// messageTypes returns the exported messages of package protocol, with where they stand: the types that
+// have the marker method or embed a message. Outside of it and the runtime, that method is a breach.
 func (t *Tree) messageTypes() (messages map[string]string, breaches []Breach) {
-	messages = map[string]string{}
+	specs, marked := map[string]*ast.TypeSpec{}, map[string]bool{"actors.Msg": true}
 	for _, f := range t.Go {
-		if f.Test || slices.Contains(kits, f.Dir) { // whose actors are of tests too
+		if f.Test || slices.Contains(kits, f.Dir) || f.Dir == "actors" { // a kit's actors are of tests too
 			continue
 		}
 		for n := range ast.Preorder(f.Syntax) {
 			switch n := n.(type) {
 			case *ast.FuncDecl:
-				if n.Name.Name == marker && n.Recv != nil && f.Dir != "actors" {
-					breaches = append(breaches, Breach{t.at(n.Pos()), "a message outside of package actors: all that crosses actors stands in " + messagesFile})
+				if n.Name.Name != marker || n.Recv == nil {
+					continue
+				}
+				if marked[typeName(n.Recv.List[0].Type)] = true; f.Dir != protocolDir {
+					breaches = append(breaches, Breach{t.at(n.Pos()), "a message outside of package protocol: all that crosses actors stands in " + messagesFile})
 				}
 			case *ast.TypeSpec:
-				name, ok := t.Types.Defs[n.Name].(*types.TypeName)
-				if ok && f.Dir == "actors" && name.Exported() && !name.IsAlias() && hasMarker(name.Type()) {
-					messages[name.Name()] = t.at(n.Pos())
+				if f.Dir == protocolDir {
+					specs[n.Name.Name] = n
 				}
 			}
+		}
+	}
+	messages = map[string]string{}
+	for name, spec := range specs {
+		if spec.Name.IsExported() && isMessage(name, specs, marked) {
+			messages[name] = t.at(spec.Pos())
 		}
 	}
 	return messages, breaches
 }
 
-// hasMarker is false for an interface, because a pointer to one has no methods.
-func hasMarker(typ types.Type) bool {
-	return types.NewMethodSet(types.NewPointer(typ)).Lookup(nil, marker) != nil
+// isMessage goes by names, because the types of other packages are not loaded.
+func isMessage(name string, specs map[string]*ast.TypeSpec, marked map[string]bool) bool {
+	if marked[name] || specs[name] == nil {
+		return marked[name]
+	}
+	fields, ok := specs[name].Type.(*ast.StructType)
+	return ok && slices.ContainsFunc(fields.Fields.List, func(f *ast.Field) bool {
+		return f.Names == nil && isMessage(typeName(f.Type), specs, marked)
+	})
 }
+
+func typeName(x ast.Expr) string { return strings.TrimPrefix(types.ExprString(x), "*") }

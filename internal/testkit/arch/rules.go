@@ -12,7 +12,8 @@ type Folder struct {
 
 // parts is what a node is made of.
 var parts = []string{
-	"internal/account", "actors/...", "cluster", "geo", "presence", "redisbridge", "internal/registry", "internal/store/...", "internal/wire/...", "internal/gateway/...", "web", "internal/webhook", "configs",
+	"internal/account", "actors/...", "internal/actor/builtin", "internal/actor/courier", "internal/actor/hosting", "internal/actor/port", "internal/actor/protocol", "internal/actor/scratch", "internal/actor/transit",
+	"internal/mesh", "internal/model", "cluster", "geo", "presence", "redisbridge", "internal/registry", "internal/store/...", "internal/wire/...", "internal/gateway/...", "web", "internal/webhook", "configs",
 	"node/config", "internal/archive", "internal/work/backlog", "internal/changelog", "internal/domain/credential", "internal/work/dbclock", "internal/sys/disk", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/mapfile", "internal/migration", "internal/standin/network", "internal/standin/outage", "internal/domain/privilege", "internal/push", "internal/work/spread", "internal/work/task", "internal/work/together", "internal/domain/trackerhome", "feed", "internal/feed/...",
 }
 
@@ -29,132 +30,142 @@ var everything = append([]string{"node", "internal/sim", "sdk/go/kith", "interna
 // Folders lists what each folder may import. The most exact path counts.
 var Folders = []Folder{
 	{Path: "geo", Job: "points, distance, cells, the metre grid; pure"},
-	{Path: "presence", Job: "the vocabulary: ids, fixes, states, reasons", May: []string{"geo"}},
+	{Path: "presence", Job: "the ids and positions that applications see", May: []string{"geo"}},
+	{Path: "internal/model", Job: "the server's vocabulary: fixes, shares, views, rooms", May: []string{"geo", "presence"}},
+	{Path: "internal/mesh", Job: "the numbers of a cluster's nodes"},
 
-	{Path: "internal/registry", Job: "the commands to Redis, gossip and peers, as data", May: []string{"presence"}},
+	{Path: "internal/registry", Job: "the commands to Redis, gossip and peers, as data", May: []string{"presence", "internal/model"}},
 	{
 		Path: "internal/registry/registrytest", Job: "a Redis in maps that carries out these commands; for tests",
-		May: []string{"presence", "internal/registry"},
+		May: []string{"presence", "internal/registry", "internal/model"},
 	},
 
 	{
-		Path: "actors", Job: "the actor contract and all that crosses actors",
-		May: []string{"presence", "internal/registry", "geo", "internal/actor/life/calls"}, Test: []string{"actors/actorstest", "actors/host"},
+		Path: "actors", Job: "the contract between actors and the runtime",
+		May: []string{"presence", "internal/registry", "geo", "internal/actor/life/calls", "internal/actor/scratch", "internal/mesh"}, Test: []string{"actors/actorstest", "actors/host"},
 	},
 	{Path: "internal/actor/life", Job: "an actor's keyed timers, requests, children and supervision, for the host and the simulation; pure", May: []string{"actors", "internal/actor/life/calls"}},
+	{Path: "internal/actor/scratch", Job: "the part of an Outbox that only a server's actors use"},
+	{Path: "internal/actor/transit", Job: "what hosts exchange with each other and with links", May: []string{"actors", "internal/mesh"}},
+	{Path: "internal/actor/port", Job: "how a server builds itself into the runtime", May: []string{"actors", "internal/actor/scratch", "internal/actor/transit", "internal/mesh"}},
+	{Path: "internal/actor/protocol", Job: "the kinds, messages and effects of the server's actors", May: []string{"actors", "geo", "internal/actor/scratch", "internal/mesh", "internal/model", "internal/registry", "presence"}},
+	{Path: "internal/actor/builtin", Job: "the server's traits, and the handlers of its effects", May: []string{"actors", "internal/actor/port", "internal/actor/protocol", "internal/actor/scratch", "internal/mesh", "internal/model", "internal/registry", "presence"}},
+	{Path: "internal/actor/hosting", Job: "opens a host with the server built in", May: []string{"actors", "actors/host", "internal/actor/builtin", "internal/actor/protocol"}},
+	{Path: "internal/testkit/worldtest", Job: "adds the server to a simulated world; for tests", May: []string{"actors", "actors/actorstest", "internal/actor/protocol", "internal/model", "internal/registry", "presence"}, Test: []string{"actors/cell", "actors/user", "geo"}},
+	{Path: "internal/testkit/scripttest", Job: "runs the scripts of a Core's tests", May: []string{"actors", "internal/actor/protocol"}},
 	{Path: "internal/actor/life/calls", Job: "the Calls that the runtime carries out itself"},
 	{
 		Path: "actors/user", Job: "one user: fix, friends, view, sharing, devices",
-		May: []string{"internal/domain/appregion", "internal/domain/followlink", "internal/domain/revision", "internal/domain/roompos", "internal/actor/sosnotice", "actors", "presence", "geo", "internal/sys/prefetch", "actors/user/internal/position"}, Test: append([]string{"actors/actorstest", "internal/domain/visibility"}, betweenNodes...),
+		May: []string{"internal/domain/appregion", "internal/domain/followlink", "internal/domain/revision", "internal/domain/roompos", "internal/actor/sosnotice", "actors", "presence", "geo", "internal/sys/prefetch", "actors/user/internal/position", "internal/actor/protocol", "internal/mesh", "internal/model"}, Test: append([]string{"actors/actorstest", "internal/domain/visibility", "internal/actor/scratch", "internal/actor/transit", "internal/testkit/scripttest", "internal/testkit/worldtest"}, betweenNodes...),
 	},
-	{Path: "actors/user/internal/position", Job: "decides which fix is a user's position; pure", May: []string{"actors", "presence", "geo"}},
+	{Path: "actors/user/internal/position", Job: "decides which fix is a user's position; pure", May: []string{"actors", "presence", "geo", "internal/actor/protocol", "internal/model"}},
 	{
 		Path: "actors/room", Job: "one room: peers, last positions, messages",
-		May: []string{"internal/domain/roompos", "actors", "presence", "geo", "internal/registry", "internal/actor/roomactor", "internal/domain/visibility"}, Test: []string{"actors/actorstest"},
+		May: []string{"internal/domain/roompos", "actors", "presence", "geo", "internal/registry", "internal/actor/roomactor", "internal/domain/visibility", "internal/actor/protocol", "internal/mesh", "internal/model"}, Test: []string{"actors/actorstest", "internal/testkit/scripttest"},
 	},
 	{
 		Path: "internal/actor/roomactor", Job: "connects a room with the actor that an application runs in it",
-		May: []string{"actors", "presence", "internal/registry", "internal/actor/life/...", "internal/sys/stack"}, Test: []string{"actors/actorstest", "geo"},
+		May: []string{"actors", "presence", "internal/registry", "internal/actor/life/...", "internal/sys/stack", "internal/actor/protocol", "internal/actor/scratch", "internal/model"}, Test: []string{"actors/actorstest", "geo"},
 	},
 	{
 		Path: "internal/actor/durable", Job: "holds a durable actor's effects until its state is committed; pure",
-		May: []string{"actors", "presence", "internal/actor/life/..."},
+		May: []string{"actors", "presence", "internal/actor/life/...", "internal/actor/scratch"},
 	},
 	{
 		Path: "actors/cell", Job: "one geohash cell: occupants, subscribers, deltas",
-		May: []string{"actors", "presence", "geo"}, Test: []string{"actors/actorstest"},
+		May: []string{"actors", "presence", "geo", "internal/actor/protocol", "internal/mesh", "internal/model"}, Test: []string{"actors/actorstest", "internal/testkit/scripttest"},
 	},
 	{
 		Path: "actors/instance", Job: "this process in the registry: register, beat, pause, re-assert, leave",
-		May: []string{"actors", "presence", "internal/registry"}, Test: []string{"actors/actorstest"},
+		May: []string{"actors", "presence", "internal/registry", "internal/actor/protocol", "internal/model"}, Test: []string{"actors/actorstest", "internal/testkit/scripttest"},
 	},
 	{
 		Path: "actors/reaper", Job: "lease, verdicts, two-phase purge",
-		May: []string{"actors", "presence", "internal/registry"}, Test: []string{"actors/actorstest", "geo"},
+		May: []string{"actors", "presence", "internal/registry", "internal/actor/protocol", "internal/model"}, Test: []string{"actors/actorstest", "geo", "internal/testkit/scripttest"},
 	},
-	{Path: "actors/ledger", Job: "keeps in Redis which rooms this instance serves, and who is in them", May: []string{"actors", "presence", "internal/registry"}, Test: []string{"actors/actorstest"}},
+	{Path: "actors/ledger", Job: "keeps in Redis which rooms this instance serves, and who is in them", May: []string{"actors", "presence", "internal/registry", "internal/actor/protocol", "internal/mesh", "internal/model"}, Test: []string{"actors/actorstest", "internal/testkit/scripttest"}},
 	{
 		Path: "actors/host", Job: "runs Cores on protoactor",
-		May: []string{"actors", "presence", "internal/registry", "internal/actor/life", "internal/sys/stack", "internal/sys/prefetch", "internal/work/throttle"}, Test: []string{"actors/actorstest", "geo"},
+		May: []string{"actors", "presence", "internal/registry", "internal/actor/life", "internal/sys/stack", "internal/sys/prefetch", "internal/work/throttle", "internal/actor/port", "internal/actor/scratch", "internal/actor/transit", "internal/mesh"}, Test: []string{"actors/actorstest", "geo", "internal/actor/builtin", "internal/actor/protocol", "internal/model"},
 	},
 	{
 		Path: "actors/actorstest", Job: "a world of many Cores, seeded; for tests",
-		May: []string{"actors", "actors/user", "actors/room", "actors/cell", "actors/host", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/sys/stack", "presence", "internal/registry", "geo"},
+		May: []string{"actors", "actors/user", "actors/room", "actors/cell", "actors/host", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/sys/stack", "presence", "internal/registry", "geo", "internal/actor/port", "internal/actor/protocol", "internal/actor/scratch", "internal/actor/transit", "internal/mesh", "internal/model"}, Test: []string{"internal/testkit/worldtest"},
 	},
 	{
 		Path: "internal/testkit/stage", Job: "a cluster of instances and reapers with a model Redis and model gossip, and its faults; for tests",
-		May: []string{"actors", "actors/actorstest", "actors/instance", "actors/ledger", "actors/reaper", "presence", "internal/registry", "internal/registry/registrytest"},
+		May: []string{"actors", "actors/actorstest", "actors/instance", "actors/ledger", "actors/reaper", "presence", "internal/registry", "internal/registry/registrytest", "internal/actor/protocol", "internal/mesh", "internal/model", "internal/testkit/worldtest"},
 	},
 
 	{
 		Path: "cluster", Job: "members, ring, links that carry bytes",
-		May: []string{"presence", "internal/registry", "internal/standin/network", "internal/sys/rawio", "internal/work/task"}, Test: []string{"internal/testkit/clustertest"},
+		May: []string{"presence", "internal/registry", "internal/standin/network", "internal/sys/rawio", "internal/work/task", "internal/mesh", "internal/model"}, Test: []string{"internal/testkit/clustertest"},
 	},
-	{Path: "internal/testkit/clustertest", Job: "links in memory, which lose what a test wants lost", May: []string{"cluster", "presence"}},
+	{Path: "internal/testkit/clustertest", Job: "links in memory, which lose what a test wants lost", May: []string{"cluster", "presence", "internal/mesh"}},
 	{
 		Path: "redisbridge", Job: "all that is kept in Redis",
-		May: []string{"presence", "internal/registry", "geo", "internal/domain/followlink", "internal/standin/network", "internal/sys/rawio", "internal/rendezvous", "internal/sys/resolve", "internal/work/task", "internal/work/together"}, Test: []string{"internal/registry/registrytest"},
+		May: []string{"presence", "internal/registry", "geo", "internal/domain/followlink", "internal/standin/network", "internal/sys/rawio", "internal/rendezvous", "internal/sys/resolve", "internal/work/task", "internal/work/together", "internal/model"}, Test: []string{"internal/registry/registrytest"},
 	},
 
-	{Path: "internal/store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/domain/greeting", "internal/work/task"}},
+	{Path: "internal/store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/domain/greeting", "internal/work/task", "internal/model"}},
 	{
 		Path: "internal/store/internal/sqlstore", Job: "the SQL that both databases share",
-		May: []string{"internal/store", "presence", "geo", "internal/domain/consent", "internal/domain/credential", "internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/domain/notify", "internal/domain/revision", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/storedactor", "internal/work/task", "internal/domain/trackerhome", "internal/domain/visibility"}, Test: []string{"internal/store/postgres", "internal/store/sqlite", "internal/store/storetest"},
+		May: []string{"internal/store", "presence", "geo", "internal/domain/consent", "internal/domain/credential", "internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/domain/notify", "internal/domain/revision", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/storedactor", "internal/work/task", "internal/domain/trackerhome", "internal/domain/visibility", "internal/model"}, Test: []string{"internal/store/postgres", "internal/store/sqlite", "internal/store/storetest"},
 	},
-	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"internal/store", "presence", "geo"}},
+	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"internal/store", "presence", "geo", "internal/model"}},
 	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
 	{Path: "internal/store/internal/catalog", Job: "compares the objects of a database with those that its migrations create"},
-	{Path: "internal/store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo"}},
+	{Path: "internal/store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo", "internal/model"}},
 	{Path: "internal/domain/storedactor", Job: "the stored actors of an application, between the store and an operator", May: []string{"presence"}},
-	{Path: "internal/domain/trackerhome", Job: "the homes of phones without a socket, between a node and the store", May: []string{"presence", "internal/store"}},
+	{Path: "internal/domain/trackerhome", Job: "the homes of phones without a socket, between a node and the store", May: []string{"presence", "internal/store", "internal/model"}},
 	{Path: "internal/domain/ending", Job: "what restores, imports and lists do about access that has ended, between the operator and the store", May: []string{"presence"}},
 	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"internal/store", "internal/work/job", "internal/work/task"}, Test: []string{"internal/store/sqlite", "presence"}},
 	{Path: "internal/testkit/sqlitetest", Job: "an empty SQLite store for each test", May: []string{"internal/store/sqlite"}},
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
 	{
 		Path: "internal/store/sqlite", Job: "the store in one file",
-		May: []string{"internal/domain/ending", "internal/domain/greeting", "internal/work/job", "internal/migration", "internal/standin/outage", "internal/store", "internal/store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/greeting", "internal/store/storetest"},
+		May: []string{"internal/domain/ending", "internal/domain/greeting", "internal/work/job", "internal/migration", "internal/standin/outage", "internal/store", "internal/store/internal/...", "presence", "geo", "internal/model"}, Test: []string{"internal/actor/durable", "internal/domain/greeting", "internal/store/storetest", "internal/fence"},
 	},
 	{
 		Path: "internal/store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"internal/archive", "internal/work/job", "internal/migration", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/resolve", "internal/work/task", "internal/work/throttle", "internal/store", "internal/store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/store/sqlite", "internal/store/storetest"},
+		May: []string{"internal/archive", "internal/work/job", "internal/migration", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/resolve", "internal/work/task", "internal/work/throttle", "internal/store", "internal/store/internal/...", "presence", "geo", "internal/model"}, Test: []string{"internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/store/sqlite", "internal/store/storetest"},
 	},
 	{
 		Path: "internal/store/storetest", Job: "the contract that every store must pass; for tests",
-		May: []string{"internal/store", "presence", "geo", "internal/domain/ending", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/domain/revision", "internal/testkit/revtest", "internal/domain/trackerhome"},
+		May: []string{"internal/store", "presence", "geo", "internal/domain/ending", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/domain/revision", "internal/testkit/revtest", "internal/domain/trackerhome", "internal/model"},
 	},
 
 	{
 		Path: "internal/wire", Job: "client frames",
-		May: []string{"presence", "geo", "internal/domain/greeting"},
+		May: []string{"presence", "geo", "internal/domain/greeting", "internal/model"},
 	},
 	{
 		Path: "internal/actor/courier", Job: "actors' messages between nodes: packing, batching, thinning out",
-		May: []string{"actors", "presence", "geo", "internal/work/throttle"}, Test: []string{"internal/testkit/clustertest"},
+		May: []string{"actors", "presence", "geo", "internal/work/throttle", "internal/actor/protocol", "internal/actor/transit", "internal/mesh", "internal/model"}, Test: []string{"internal/testkit/clustertest"},
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "internal/wire", "geo", "internal/domain/appregion", "internal/sys/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/stack", "internal/domain/storedactor", "internal/work/task", "internal/timetext", "docs"},
+		May: []string{"internal/gateway/...", "presence", "internal/wire", "geo", "internal/domain/appregion", "internal/sys/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/stack", "internal/domain/storedactor", "internal/work/task", "internal/timetext", "docs", "internal/model"},
 	},
 	{
 		Path: "internal/webhook", Job: "tells other services who comes near whom",
-		May: []string{"internal/store", "presence", "internal/wire", "internal/work/backlog", "internal/work/job", "internal/domain/notify", "internal/work/task"}, Test: []string{"internal/store/sqlite"},
+		May: []string{"internal/store", "presence", "internal/wire", "internal/work/backlog", "internal/work/job", "internal/domain/notify", "internal/work/task", "internal/model"}, Test: []string{"internal/store/sqlite"},
 	},
 	{
 		Path: "internal/push", Job: "keeps browsers' Web Push subscriptions and ntfy topics, and sends their messages",
-		May:  []string{"internal/account", "internal/work/dbclock", "internal/gateway/ports", "internal/work/job", "internal/domain/notify", "internal/work/task", "internal/work/throttle", "presence", "internal/store", "internal/webhook"},
+		May:  []string{"internal/account", "internal/work/dbclock", "internal/gateway/ports", "internal/work/job", "internal/domain/notify", "internal/work/task", "internal/work/throttle", "presence", "internal/store", "internal/webhook", "internal/model"},
 		Test: []string{"internal/store/sqlite", "internal/store/postgres"},
 	},
-	{Path: "internal/testkit/pushtest", Job: "a push service on loopback that decrypts and checks each message", May: []string{"presence"}},
+	{Path: "internal/testkit/pushtest", Job: "a push service on loopback that decrypts and checks each message", May: []string{"presence", "internal/model"}},
 	{
 		Path: "feed", Job: "the public subscriber of the location feed",
-		May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/work/task", "redisbridge", "presence", "geo"},
+		May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/work/task", "redisbridge", "presence", "geo", "internal/model"},
 	},
 	{Path: "internal/feed/ring", Job: "the feed's slots, servers and standbys", May: []string{"internal/rendezvous", "redisbridge"}},
 	{Path: "internal/feed/discovery", Job: "the ring and the nodes' health reports in etcd", May: []string{"internal/feed/ring", "internal/work/task"}},
 	{
 		Path: "internal/feed/publisher", Job: "a node's end of the feed",
-		May:  []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/rendezvous", "internal/work/task", "redisbridge", "presence", "internal/wire"},
+		May:  []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/rendezvous", "internal/work/task", "redisbridge", "presence", "internal/wire", "internal/model"},
 		Test: []string{"feed"},
 	},
 	{Path: "internal/feed/latest", Job: "a bounded queue that keeps the newest value of each key"},
@@ -167,10 +178,10 @@ var Folders = []Folder{
 	{Path: "configs", Job: "example configuration, dashboard, unit file"},
 	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server", May: []string{"internal/work/backoff", "internal/domain/rest"}, Test: []string{"node", "node/config", "presence"}},
 	{Path: "sdk/scenarios", Job: "tests that run every client through the faults of a mobile network", Test: []string{"actors", "actors/host", "node", "node/config", "node/nodetest", "presence", "internal/work/task", "sdk/go/kith"}},
-	{Path: "internal/domain/notify", Job: "the payload and lifetime of a notification", May: []string{"presence"}},
+	{Path: "internal/domain/notify", Job: "the payload and lifetime of a notification", May: []string{"presence", "internal/model"}},
 	{Path: "internal/mapfile", Job: "checks and serves the archive of a street map"},
 	{Path: "internal/testkit/maptest", Job: "a generated archive of a street map"},
-	{Path: "internal/domain/appregion", Job: "names the place in a region event of a tracking app", May: []string{"presence"}},
+	{Path: "internal/domain/appregion", Job: "names the place in a region event of a tracking app", May: []string{"presence", "internal/model"}},
 	{Path: "internal/standin/network", Job: "lets tests replace the network between nodes and to Redis"},
 	{Path: "internal/standin/outage", Job: "lets tests make SQLite fail as an unreachable server does"},
 	{Path: "internal/standin/memredis", Job: "a Redis in this process, for the demo and for tests", May: []string{"internal/work/task"}},
@@ -183,7 +194,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
-		May: []string{"actors", "actors/user", "internal/gateway/ports", "internal/store", "presence", "geo", "internal/work/backlog", "internal/domain/ending", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/work/spread", "internal/work/task", "internal/domain/visibility"}, Test: []string{"internal/store/sqlite"},
+		May: []string{"actors", "actors/user", "internal/gateway/ports", "internal/store", "presence", "geo", "internal/work/backlog", "internal/domain/ending", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/work/spread", "internal/work/task", "internal/domain/visibility", "internal/actor/protocol", "internal/actor/transit", "internal/model"}, Test: []string{"internal/store/sqlite"},
 	},
 	{Path: "internal/node/actoradmin", Job: "lists, inspects and removes stored actors, and reports the overdue ones", May: append([]string{"internal/actor/durable", "internal/domain/storedactor"}, services...), Test: []string{"node/nodetest"}},
 	{Path: "internal/node/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/actor/sosnotice", "internal/sys/stack"}, services...)},
@@ -202,7 +213,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/node/durablestore", Job: "commits the operations of durable actors in groups, and wakes those that are due",
-		May: []string{"internal/work/dbclock", "internal/actor/durable", "internal/work/job", "internal/work/throttle", "presence", "internal/store"}, Test: []string{"internal/store/postgres", "internal/store/sqlite"},
+		May: []string{"internal/work/dbclock", "internal/actor/durable", "internal/work/job", "internal/work/throttle", "presence", "internal/store"}, Test: []string{"internal/store/postgres", "internal/store/sqlite", "internal/model"},
 	},
 	{Path: "internal/node/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
 	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest"}},
@@ -210,16 +221,16 @@ var Folders = []Folder{
 	{
 		Path: "node/nodetest", Job: "a configuration, clients, and clusters in virtual time for tests of nodes",
 		May:  []string{"node/config", "internal/gateway/...", "presence", "internal/store", "internal/store/sqlite", "sdk/go/kith", "internal/testkit/pgtest", "internal/testkit/port", "internal/standin/memredis", "internal/node/machine"},
-		Test: []string{"node", "actors", "actors/actorstest", "actors/host"},
+		Test: []string{"node", "actors", "actors/actorstest", "actors/host", "internal/actor/protocol"},
 	},
 	{
 		Path: "internal/sim", Job: "a simulated population, and an oracle that checks what it is shown",
 		May: []string{"sdk/go/kith", "presence", "geo"},
 	},
 	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/sys/cgroup"}, everything...), Test: []string{"node/nodetest"}},
-	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"bench/...", "cmd/command", "internal/work/backoff", "internal/domain/rest", "internal/testkit/port", "internal/testkit/servers"}, everything...)},
+	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"bench/...", "cmd/command", "internal/work/backoff", "internal/domain/rest", "internal/testkit/port", "internal/testkit/servers", "internal/testkit/worldtest"}, everything...)},
 	{Path: "internal/testkit/arch", Job: "this"},
-	{Path: "internal/node/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"internal/registry/registrytest"}, services...)},
+	{Path: "internal/node/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"internal/registry/registrytest", "internal/testkit/worldtest"}, services...)},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},
 	{Path: "internal/domain/consent", Job: "marks commands that their user did not ask for"},
 	{Path: "internal/domain/credential", Job: "carries the credential of a request to the store", May: []string{"presence"}},
@@ -232,11 +243,11 @@ var Folders = []Folder{
 	{Path: "internal/sys/hugepage", Job: "moves a large heap onto huge pages", May: []string{"internal/work/task"}},
 	{Path: "internal/testkit/revtest", Job: "gives a store the revisions of an old database; for tests"},
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
-	{Path: "internal/domain/revision", Job: "keeps revisions in 32 bits", May: []string{"presence"}},
-	{Path: "internal/domain/roompos", Job: "compares the positions of a room's members", May: []string{"geo", "presence"}},
-	{Path: "internal/actor/sosnotice", Job: "passes stored SOS calls through their viewer's actor", May: []string{"actors", "presence"}},
-	{Path: "internal/domain/visibility", Job: "decides who may see a position, and how precisely; pure", May: []string{"presence"}},
-	{Path: "internal/domain/greeting", Job: "the greetings between strangers and the reports about them, as types", May: []string{"presence"}},
+	{Path: "internal/domain/revision", Job: "keeps revisions in 32 bits", May: []string{"presence", "internal/model"}},
+	{Path: "internal/domain/roompos", Job: "compares the positions of a room's members", May: []string{"geo", "presence", "internal/model"}},
+	{Path: "internal/actor/sosnotice", Job: "passes stored SOS calls through their viewer's actor", May: []string{"actors", "presence", "internal/model"}},
+	{Path: "internal/domain/visibility", Job: "decides who may see a position, and how precisely; pure", May: []string{"presence", "internal/model"}},
+	{Path: "internal/domain/greeting", Job: "the greetings between strangers and the reports about them, as types", May: []string{"presence", "internal/model"}},
 	{Path: "internal/domain/followlink", Job: "the names and limits of follow links", May: []string{"presence"}},
 	{Path: "internal/testkit/sqlmeter", Job: "counts the rows and instructions of SQLite"},
 	{Path: "internal/testkit/port", Job: "finds ports for servers that tests start again"},
@@ -254,13 +265,13 @@ var Folders = []Folder{
 	{Path: "internal/testkit/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/testkit/servers", "internal/testkit/binary"}},
 	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},
 	{Path: "internal/testkit/containers", Job: "runs the manual's commands for the image and Compose", Test: []string{"internal/testkit/servers"}},
-	{Path: "internal/testkit/compat", Job: "checks that documented programs keep working, and that the data of past releases opens whole", Test: []string{"actors", "actors/host", "internal/gateway/edge", "node", "node/nodetest", "node/config", "presence", "internal/store/postgres"}},
+	{Path: "internal/testkit/compat", Job: "checks that documented programs keep working, and that the data of past releases opens whole", Test: []string{"actors", "actors/host", "internal/gateway/edge", "node", "node/nodetest", "node/config", "presence", "internal/store/postgres", "internal/model"}},
 	{Path: "internal/testkit/localcluster/zonenode", Job: "a node with durable actors that count and hold", May: []string{"actors", "actors/host", "cmd/command", "node", "presence"}},
 	{Path: "internal/testkit/localcluster/tripnode", Job: "a node with room actors that record what they do", May: []string{"actors", "actors/host", "cmd/command", "node", "presence"}},
 	{
 		Path: "internal/testkit/localcluster/...", Job: "a cluster of real processes on one machine, and fault tests on it",
 		May:  []string{"configs", "internal/gateway/...", "presence", "internal/sim", "sdk/go/kith", "internal/work/task", "internal/testkit/port", "internal/testkit/servers"},
-		Test: []string{"geo", "internal/testkit/pgtest"},
+		Test: []string{"geo", "internal/testkit/pgtest", "internal/model"},
 	},
 }
 
@@ -280,35 +291,35 @@ var Arrows = []Arrow{
 	},
 	{
 		[]string{"cluster"},
-		[]string{"actors/...", "internal/store/...", "internal/gateway/...", "redisbridge"},
+		[]string{"actors/...", "internal/actor/protocol", "internal/store/...", "internal/gateway/...", "redisbridge"},
 		"links carry bytes and the ring places names; a cluster that knows actors would start to decide for them",
 	},
 	{
 		[]string{"redisbridge"},
-		[]string{"actors/...", "internal/store/...", "internal/gateway/...", "cluster"},
+		[]string{"actors/...", "internal/actor/protocol", "internal/store/...", "internal/gateway/...", "cluster"},
 		"Redis is a tool of whoever is wired to it; with the actors in sight, rules would end up in scripts",
 	},
 	{
 		[]string{"internal/gateway/..."},
-		[]string{"actors/...", "internal/store/...", "redisbridge", "cluster"},
+		[]string{"actors/...", "internal/actor/protocol", "internal/store/...", "redisbridge", "cluster"},
 		"the edge says in ports.go what it needs, so that it can be tested without a node behind it",
 	},
 	{
-		[]string{"actors/...", "presence", "internal/registry", "geo"},
-		[]string{"internal/store/...", "internal/gateway/...", "redisbridge", "cluster", "internal/wire/..."},
+		[]string{"actors/...", "internal/actor/protocol", "presence", "internal/model", "internal/registry", "geo"},
+		[]string{"internal/store/...", "internal/gateway/...", "redisbridge", "cluster", "internal/wire", "internal/actor/courier"},
 		"a Core has no I/O: what it wants done it appends to its Outbox",
 	},
 	{
 		[]string{"internal/store/..."},
-		[]string{"actors/...", "internal/gateway/...", "internal/wire/...", "redisbridge", "cluster"},
+		[]string{"actors/...", "internal/actor/protocol", "internal/gateway/...", "internal/wire", "internal/actor/courier", "redisbridge", "cluster"},
 		"a database keeps what it is given; who is live is decided elsewhere",
 	},
 	{
 		[]string{
-			"geo", "presence", "internal/registry/...", "internal/account", "actors/...", "cluster", "redisbridge", "internal/store/...", "internal/wire/...", "internal/gateway/...", "web", "internal/webhook",
+			"geo", "presence", "internal/model", "internal/registry/...", "internal/account", "actors/...", "internal/actor/protocol", "cluster", "redisbridge", "internal/store/...", "internal/wire", "internal/actor/courier", "internal/gateway/...", "web", "internal/webhook",
 			"configs", "internal/work/spread", "internal/sys/stack", "internal/work/task", "internal/sim",
 		},
-		[]string{"node/..."},
+		[]string{"node/...", "internal/node/..."},
 		"wiring is the top; what it needs, it passes down",
 	},
 }
@@ -322,7 +333,7 @@ var Groups = []Group{
 	{"internal/work/...", general, "work knows nothing of Kith but presence; move the code to its owner"},
 	{
 		"internal/domain/...",
-		[]string{"geo", "presence", "internal/store", "internal/domain/..."}, // store has the interfaces, and no database
+		[]string{"geo", "presence", "internal/model", "internal/mesh", "internal/store", "internal/domain/..."}, // store has the interfaces, and no database
 		"domain imports no service, gateway or actor, because all of them import it",
 	},
 }
@@ -339,7 +350,7 @@ type ModuleRule struct {
 var forTests = []string{"internal/feed/feedtest", "internal/testkit/binary", "internal/testkit/dnstest", "internal/testkit/leak", "internal/testkit/maptest", "internal/testkit/pgtest", "internal/testkit/port", "internal/testkit/pushtest", "internal/testkit/revtest", "internal/testkit/s3test", "internal/testkit/servers", "internal/testkit/sqlitetest", "internal/testkit/sqlmeter"}
 
 // kits are packages that exist for tests.
-var kits = append([]string{"actors/actorstest", "internal/testkit/stage", "internal/testkit/clustertest", "internal/registry/registrytest", "internal/store/storetest", "node/nodetest", "internal/gateway/edgetest"}, forTests...)
+var kits = append([]string{"actors/actorstest", "internal/testkit/worldtest", "internal/testkit/scripttest", "internal/testkit/stage", "internal/testkit/clustertest", "internal/registry/registrytest", "internal/store/storetest", "node/nodetest", "internal/gateway/edgetest"}, forTests...)
 
 // measuring may import any module, since it measures them by themselves, beside
 // Kith.
@@ -386,7 +397,7 @@ var hiddenTypes = []HiddenRule{
 }
 
 // pure are the packages whose code decides and does nothing else.
-var pure = []string{"geo", "presence", "internal/registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger", "internal/actor/durable", "internal/actor/life", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/followlink", "internal/domain/visibility", "actors/user/internal/position"}
+var pure = []string{"geo", "presence", "internal/model", "internal/mesh", "internal/actor/protocol", "internal/actor/scratch", "internal/actor/transit", "internal/registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger", "internal/actor/durable", "internal/actor/life", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/followlink", "internal/domain/visibility", "actors/user/internal/position"}
 
 // shareCombiners are the folders and files that may combine shares, with the reason.
 var shareCombiners = map[string]string{

@@ -2,27 +2,35 @@ package arch
 
 import (
 	"go/ast"
-	"path"
 	"slices"
 	"strings"
 )
 
-// effectKinds is the number of constants of actors.EffectKind.
-const effectKinds = 24
+// runtimeLayer is the actor runtime, and what it may import. Package actors is a part of it, but also
+// has the events of room actors, which contain the types of presence.
+var runtimeLayer = []string{
+	"actors/host", "internal/actor/life/...", "internal/actor/port", "internal/actor/scratch", "internal/actor/transit", "internal/mesh",
+}
+
+// serverEffects is the number of effects in package protocol.
+const serverEffects = 16
 
 // CheckRuntime is R11.
 func CheckRuntime(t *Tree) (breaches []Breach) {
+	allowed := slices.Concat(runtimeLayer, []string{"actors", "internal/sys/...", "internal/work/..."})
 	effects := 0
 	for _, f := range t.Go {
+		if f.Test {
+			continue
+		}
 		for _, spec := range f.Imports() {
-			to, _ := internal(importPath(spec))
-			if f.Dir == "actors/host" && !f.Test && !strings.HasPrefix(path.Base(f.Path), "ports") && slices.Contains([]string{"presence", "internal/registry"}, to) {
-				breaches = append(breaches, Breach{t.at(spec.Pos()), "in the host, only ports*.go may import " + to})
+			if to, ours := internal(importPath(spec)); ours && matchesAny(runtimeLayer, f.Dir) && !matchesAny(allowed, to) {
+				breaches = append(breaches, Breach{t.at(spec.Pos()), "the runtime imports " + to + " of the server: add a trait or a method to package port"})
 			}
 		}
 		for _, decl := range f.Syntax.Decls {
-			if group, ok := decl.(*ast.GenDecl); ok && f.Dir == "actors" && slices.ContainsFunc(group.Specs, isEffectKind) {
-				if effects += len(group.Specs); effects > effectKinds {
+			if group, ok := decl.(*ast.GenDecl); ok && f.Dir == protocolDir && slices.ContainsFunc(group.Specs, isEffectKind) {
+				if effects += len(group.Specs); effects > serverEffects {
 					breaches = append(breaches, Breach{t.at(group.Pos()), "a new effect: use Call and register a service instead"})
 				}
 			}
@@ -33,5 +41,5 @@ func CheckRuntime(t *Tree) (breaches []Breach) {
 
 func isEffectKind(spec ast.Spec) bool {
 	value, ok := spec.(*ast.ValueSpec)
-	return ok && value.Type != nil && root(value.Type) != nil && root(value.Type).Name == "EffectKind"
+	return ok && strings.HasSuffix(value.Names[0].Name, "Effect")
 }

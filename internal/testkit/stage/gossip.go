@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 )
 
@@ -296,7 +296,7 @@ func (g *gossip) does(k *call) bool {
 		g.s.Tally.add("action nudge")
 		for _, q := range g.s.procs {
 			if q.life() == c.Life && q != k.p && !g.off && g.linked(k.p, q) {
-				g.s.World.Later(q.address(actors.InstanceKind), &actors.Nudged{})
+				g.s.World.Later(q.address(protocol.InstanceKind), &protocol.Nudged{})
 			}
 		}
 		reply = registry.Done{}

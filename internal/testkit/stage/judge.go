@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/registry/registrytest"
@@ -86,10 +86,10 @@ func (j *judge) fast(d time.Duration) time.Duration { return time.Duration(float
 func (j *judge) issued(k *call) {
 	j.bounded(k.c)
 	j.late.issued(k)
-	if _, ok := k.c.(registry.List); ok && k.from.Kind == actors.ReaperKind {
+	if _, ok := k.c.(registry.List); ok && k.from.Kind == protocol.ReaperKind {
 		k.p.watch.looked = j.s.World.Now
 	}
-	if k.from.Kind == actors.ReaperKind && destructive(k.c) {
+	if k.from.Kind == protocol.ReaperKind && destructive(k.c) {
 		switch w := &k.p.watch; {
 		case w.tainted:
 			j.s.fail("10", "%v begins %s after an error, before a cycle without one", k.p, name(k.c))
@@ -153,7 +153,7 @@ type watch struct {
 
 // failed is a command without an answer.
 func (j *judge) failed(k *call) {
-	if k.from.Kind == actors.ReaperKind && !k.p.frozen {
+	if k.from.Kind == protocol.ReaperKind && !k.p.frozen {
 		k.p.watch.tainted, k.p.watch.fresh = true, false
 	}
 	if k.p.stopping {
@@ -163,7 +163,7 @@ func (j *judge) failed(k *call) {
 
 // answered is a reply that reaches who asked.
 func (j *judge) answered(k *call, reply registry.Reply) {
-	if k.from.Kind != actors.ReaperKind {
+	if k.from.Kind != protocol.ReaperKind {
 		return
 	}
 	w := &k.p.watch

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 )
@@ -65,7 +66,7 @@ func (j *judge) count() {
 }
 
 func (j *judge) snapshot(p *process) (*reaper.Snapshot, bool) {
-	s, ok := j.s.World.Ask(p.address(actors.ReaperKind), func(a actors.Ask) actors.Message { return &actors.Inspect{Ask: a} }).(*reaper.Snapshot)
+	s, ok := j.s.World.Ask(p.address(protocol.ReaperKind), func(a actors.Ask) actors.Message { return &protocol.Inspect{Ask: a} }).(*reaper.Snapshot)
 	return s, ok
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 )
 
@@ -46,7 +47,7 @@ type process struct {
 func (p *process) address(k actors.Kind) actors.Address { return actors.Address{Kind: k, ID: p.id} }
 
 func (p *process) all() []actors.Address {
-	return []actors.Address{p.address(actors.InstanceKind), p.address(actors.ReaperKind), p.address(actors.LedgerKind), p.address(workloadKind)}
+	return []actors.Address{p.address(protocol.InstanceKind), p.address(protocol.ReaperKind), p.address(protocol.LedgerKind), p.address(workloadKind)}
 }
 
 func (p *process) alive() bool { return p.died.IsZero() }
@@ -81,10 +82,10 @@ func (s *Stage) launch(at int, second bool) {
 	s.Tally.add("process started")
 	s.World.Wear(p.slot.clock, p.all()...)
 	s.gossip.join(p)
-	s.World.Start(p.address(actors.LedgerKind), &actors.Stood{})
+	s.World.Start(p.address(protocol.LedgerKind), &protocol.Stood{})
 	s.World.Start(p.address(workloadKind), &actors.Begin{})
-	s.World.Start(p.address(actors.ReaperKind), &actors.Begin{})
-	s.World.Start(p.address(actors.InstanceKind), &actors.Begin{})
+	s.World.Start(p.address(protocol.ReaperKind), &actors.Begin{})
+	s.World.Start(p.address(protocol.InstanceKind), &actors.Begin{})
 }
 
 // running is the process of a slot that was started last and lives, or nil.
@@ -172,7 +173,7 @@ func (s *Stage) stand(from actors.Address, standing *registry.Standing) {
 		s.gossip.meta(p)
 	}
 	s.judge.stood(p, &was)
-	s.World.Send(p.address(actors.LedgerKind), &actors.Stood{Standing: *standing})
+	s.World.Send(p.address(protocol.LedgerKind), &protocol.Stood{Standing: *standing})
 	if standing.Exit && !was.Exit {
 		s.Tally.add("standing exit")
 		again := time.Duration(0)
@@ -215,13 +216,13 @@ func (s *Stage) term(p *process, again time.Duration) {
 	p.stopping, p.restart = true, again
 	s.note("SIGTERM %v", p)
 	s.disturb(s.farewell() + again)
-	s.World.Send(p.address(actors.InstanceKind), &actors.Drain{})
+	s.World.Send(p.address(protocol.InstanceKind), &protocol.Drain{})
 	next := sync.OnceFunc(func() {
 		if p.alive() {
 			s.retire(p)
 		}
 	})
-	s.ask(p, actors.LedgerKind, next)
+	s.ask(p, protocol.LedgerKind, next)
 	s.later(p, drainFor, next)
 }
 
@@ -240,7 +241,7 @@ func (s *Stage) later(p *process, d time.Duration, f func()) {
 
 func (s *Stage) retire(p *process) {
 	instanceNext := sync.OnceFunc(func() {
-		s.ask(p, actors.InstanceKind, func() {
+		s.ask(p, protocol.InstanceKind, func() {
 			s.judge.retired(p)
 			s.gossip.leave(p)
 			s.later(p, goodbye, func() {
@@ -249,12 +250,12 @@ func (s *Stage) retire(p *process) {
 			})
 		})
 	})
-	s.ask(p, actors.ReaperKind, instanceNext)
+	s.ask(p, protocol.ReaperKind, instanceNext)
 	s.later(p, resignFor, instanceNext)
 }
 
 func (s *Stage) ask(p *process, kind actors.Kind, then func()) {
 	ask := actors.Ask(len(p.asked)+1) + actors.Ask(kind)*100
 	p.asked[ask] = then
-	s.World.Send(p.address(kind), &actors.Retire{Ask: ask})
+	s.World.Send(p.address(kind), &protocol.Retire{Ask: ask})
 }

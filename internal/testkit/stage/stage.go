@@ -13,15 +13,17 @@ import (
 	"github.com/kith-nearby/kith/actors/instance"
 	"github.com/kith-nearby/kith/actors/ledger"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/registry/registrytest"
+	"github.com/kith-nearby/kith/internal/testkit/worldtest"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // workloadKind is the kind of the actor that takes the messages for a node's users and rooms.
-const workloadKind = actors.RoomKind
+const workloadKind = protocol.RoomKind
 
 var start = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 
@@ -29,7 +31,7 @@ var start = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 type Stage struct {
 	Plan  *Plan
 	Redis *registrytest.Redis
-	World *actorstest.World
+	World *worldtest.World
 	Tally Tally // what has happened
 	Exact bool  // note when each life is gone, which costs time; set before Run
 
@@ -64,16 +66,16 @@ func New(p *Plan) *Stage {
 	if s.cfg.Heartbeat == 0 {
 		s.cfg = registry.Default()
 	}
-	w := actorstest.NewWorld(p.Seed, start)
+	w := worldtest.NewWorld(p.Seed, start)
 	s.World, s.rng = w, w.Rand
 	w.Factory, w.Do, w.Stand, w.Watch = s.make, s.do, s.stand, s.watch
 	w.Route = func(from, to actors.Address) actors.Address {
-		if to.Kind == actors.UserKind {
+		if to.Kind == protocol.UserKind {
 			to.Kind = workloadKind
 		}
 		return actors.Address{Kind: to.Kind, ID: from.ID}
 	}
-	s.town.peers = map[model.RoomKey][]actors.RollPeer{}
+	s.town.peers = map[model.RoomKey][]protocol.RollPeer{}
 	s.Redis = registrytest.NewRedis(s.cfg)
 	if p.has(Failover) {
 		s.Redis.Remember(64)
@@ -211,13 +213,13 @@ func (s *Stage) note(format string, args ...any) {
 func (s *Stage) make(to actors.Address, _ time.Time) actors.Core {
 	p := s.procs[to.ID-1]
 	switch to.Kind {
-	case actors.InstanceKind:
+	case protocol.InstanceKind:
 		return instance.New(&instance.Config{Config: s.cfg, Name: p.slot.name, Addresses: p.addresses}, p.rng)
-	case actors.ReaperKind:
+	case protocol.ReaperKind:
 		cfg := reaper.Default()
 		cfg.Config = s.cfg
 		return reaper.New(&cfg, rand.New(rand.NewPCG(p.rng.Uint64(), 1)))
-	case actors.LedgerKind:
+	case protocol.LedgerKind:
 		return ledger.NewShared(&s.cfg, func(model.Instance) (mesh.Node, bool) { return 1, true })
 	}
 	p.workload = &workload{s: s, p: p}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/registry"
 )
 
@@ -271,7 +272,7 @@ func (s *Stage) answer(k *call, reply registry.Reply) {
 		return
 	}
 	k.done = true
-	m := &actors.Done{Command: k.c, Reply: reply}
+	m := &protocol.Done{Command: k.c, Reply: reply}
 	if reply == nil {
 		m.Err = registry.ErrUnreachable
 		s.Tally.add("command failed")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/ledger"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/presence"
@@ -21,17 +22,17 @@ const (
 // town is what the database holds for all nodes: who is in each room.
 type town struct {
 	visit     uint64
-	peers     map[model.RoomKey][]actors.RollPeer
+	peers     map[model.RoomKey][]protocol.RollPeer
 	furnished int
 }
 
 func roomID(key model.RoomKey) presence.RoomID { return presence.RoomID(fmt.Sprintf("r%d", key)) }
 
 // move has a guest leave a room and, with enter, begin a new visit. It returns all peers.
-func (t *town) move(key model.RoomKey, guest int, enter bool) []actors.RollPeer {
+func (t *town) move(key model.RoomKey, guest int, enter bool) []protocol.RollPeer {
 	t.visit++
-	peer := actors.RollPeer{Peer: model.PeerID(fmt.Sprint("p", t.visit)), Guest: model.GuestID(fmt.Sprint("g", guest)), Version: t.visit}
-	peers := slices.DeleteFunc(slices.Clone(t.peers[key]), func(p actors.RollPeer) bool { return p.Guest == peer.Guest })
+	peer := protocol.RollPeer{Peer: model.PeerID(fmt.Sprint("p", t.visit)), Guest: model.GuestID(fmt.Sprint("g", guest)), Version: t.visit}
+	peers := slices.DeleteFunc(slices.Clone(t.peers[key]), func(p protocol.RollPeer) bool { return p.Guest == peer.Guest })
 	if enter {
 		peers = append(peers, peer)
 	}
@@ -59,7 +60,7 @@ type openRoom struct {
 	id     presence.RoomID
 	until  time.Time // of its Grant
 	rolled time.Time
-	peers  []actors.RollPeer
+	peers  []protocol.RollPeer
 }
 
 func (w *workload) Step(now time.Time, m actors.Message, out *actors.Outbox) {
@@ -71,11 +72,11 @@ func (w *workload) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 			w.s.town.move(key, 0, true)
 			w.open(now, key, out)
 		}
-	case *actors.RoomFound:
+	case *protocol.RoomFound:
 		if m.Owner == 0 {
 			w.open(now, m.Room, out)
 		}
-	case *actors.Grant:
+	case *protocol.Grant:
 		w.onGrant(m, out)
 	case *actors.Begin, *actors.Tick:
 		for _, r := range w.rooms {
@@ -97,12 +98,12 @@ func (w *workload) act(now time.Time, out *actors.Outbox) {
 	id, stale := roomID(key), presence.Millis(w.s.cfg.Stale.Milliseconds())
 	switch r, choice := w.room(id), rng.IntN(10); {
 	case choice == 0:
-		out.Do(registry.ReadRoom{Room: id, Stale: stale})
-		out.Do(registry.ReadRoom{Room: id, Stale: stale / 2}) // Redis must apply the reader's own limit
+		protocol.Do(out, registry.ReadRoom{Room: id, Stale: stale})
+		protocol.Do(out, registry.ReadRoom{Room: id, Stale: stale / 2}) // Redis must apply the reader's own limit
 	case r == nil && choice < 3: // a user whose route is out of date enters here
 		w.open(now, key, out)
 	case r == nil:
-		out.Send(actors.Ledger, &actors.FindRoom{User: 1, Room: id, Key: key})
+		out.Send(protocol.Ledger, &protocol.FindRoom{User: 1, Room: id, Key: key})
 	case choice < 3:
 		w.close(key, out)
 	case w.serves(id):
@@ -111,7 +112,7 @@ func (w *workload) act(now time.Time, out *actors.Outbox) {
 	}
 }
 
-func (w *workload) onGrant(m *actors.Grant, out *actors.Outbox) {
+func (w *workload) onGrant(m *protocol.Grant, out *actors.Outbox) {
 	r := w.room(m.Room)
 	if r == nil || m.Revoked {
 		w.close(m.Key, out)
@@ -135,12 +136,12 @@ func (w *workload) open(now time.Time, key model.RoomKey, out *actors.Outbox) {
 
 func (w *workload) close(key model.RoomKey, out *actors.Outbox) {
 	w.rooms = slices.DeleteFunc(w.rooms, func(r *openRoom) bool { return r.key == key })
-	out.Send(actors.Ledger, &actors.Roll{Room: roomID(key), Key: key})
+	out.Send(protocol.Ledger, &protocol.Roll{Room: roomID(key), Key: key})
 }
 
 func (r *openRoom) roll(now time.Time, out *actors.Outbox) {
 	r.rolled = now
-	out.Send(actors.Ledger, &actors.Roll{Room: r.id, Key: r.key, Served: true, Peers: r.peers})
+	out.Send(protocol.Ledger, &protocol.Roll{Room: r.id, Key: r.key, Served: true, Peers: r.peers})
 }
 
 func (w *workload) room(id presence.RoomID) *openRoom {

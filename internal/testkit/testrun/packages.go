@@ -28,7 +28,7 @@ var early = []string{"node/scenarios", "redisbridge", "internal/store/sqlite", "
 // detector, which would find nothing and take five times as long.
 var sequential = []string{
 	"internal/node/worlds", "internal/testkit/stage", "actors/user", "actors/actorstest", "actors/instance", "actors/reaper", "bench/places",
-	"geo", "internal/rendezvous", "internal/testkit/arch", "cmd/internal/trackfile", "node/config", "presence", "internal/registry", "internal/wire",
+	"geo", "internal/rendezvous", "internal/testkit/arch", "cmd/internal/trackfile", "node/config", "presence", "internal/model", "internal/testkit/worldtest", "internal/registry", "internal/wire",
 }
 
 // sequentialTests are, by package, the tests that run without the race detector too.

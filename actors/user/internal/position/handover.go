@@ -3,19 +3,19 @@ package position
 import (
 	"slices"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Checkpoint returns what the user's next home needs to decide as this one would.
-func (s *Set) Checkpoint(c *Context) (all []actors.DeviceCheckpoint) {
+func (s *Set) Checkpoint(c *Context) (all []protocol.DeviceCheckpoint) {
 	t := turn{Set: s, Context: *c}
 	t.begin()
 	for i := range s.All() {
 		d := t.at(i)
-		m := actors.Motion{
+		m := protocol.Motion{
 			Leads: d.Is(leading), Moved: d.Is(hasMoved), Halted: d.Is(resting), Mock: d.Is(mocked), Pause: d.pause,
 			Anchor:  model.Fix{At: d.anchor.at, TS: d.anchor.ts, Accuracy: float32(d.accuracy)},
 			Carried: d.Is(carried), Guides: d.Is(guiding), Doubts: d.doubts(),
@@ -28,13 +28,13 @@ func (s *Set) Checkpoint(c *Context) (all []actors.DeviceCheckpoint) {
 		if j := d.jump; j != nil {
 			m.JumpFrom, m.JumpTo, m.JumpElapsed, m.JumpHeard = j.from, j.to, j.elapsed, j.heard
 		}
-		all = append(all, actors.DeviceCheckpoint{ID: d.ID, Seq: d.seq, Last: d.last, Sent: d.sent, Heard: d.reported, Every: d.every, Motion: m})
+		all = append(all, protocol.DeviceCheckpoint{ID: d.ID, Seq: d.seq, Last: d.last, Sent: d.sent, Heard: d.reported, Every: d.every, Motion: m})
 	}
 	return all
 }
 
 // Resume continues with the devices and the position of the previous home. There must be no position yet.
-func (s *Set) Resume(c *Context, from *actors.Checkpoint) Change {
+func (s *Set) Resume(c *Context, from *protocol.Checkpoint) Change {
 	t := turn{Set: s, Context: *c}
 	if len(from.Devices) > 0 {
 		t.resumeDevices(from.Devices)
@@ -58,7 +58,7 @@ func (s *Set) Resume(c *Context, from *actors.Checkpoint) Change {
 	return t.change
 }
 
-func (t *turn) resumeDevices(all []actors.DeviceCheckpoint) {
+func (t *turn) resumeDevices(all []protocol.DeviceCheckpoint) {
 	t.rewind()
 	record := make([]model.LeadDevice, len(all))
 	for i := range all {
@@ -68,7 +68,7 @@ func (t *turn) resumeDevices(all []actors.DeviceCheckpoint) {
 			Carried: m.Carried, Guides: m.Guides, Sighting: m.Sighting,
 		}
 	}
-	guide := guideOf(record, slices.IndexFunc(all, func(d actors.DeviceCheckpoint) bool { return d.Motion.Leads }))
+	guide := guideOf(record, slices.IndexFunc(all, func(d protocol.DeviceCheckpoint) bool { return d.Motion.Leads }))
 	for i := range all {
 		d, m := t.at(t.add(&t.Context, all[i].ID)), &all[i].Motion
 		d.restore(&record[i], guide)

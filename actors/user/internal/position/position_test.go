@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -95,7 +95,7 @@ func (c *caller) newSession() (reconnect func()) {
 }
 
 func (c *caller) handOver() {
-	cp := &actors.Checkpoint{Heard: c.Heard, Devices: c.set.Checkpoint(&c.Context)}
+	cp := &protocol.Checkpoint{Heard: c.Heard, Devices: c.set.Checkpoint(&c.Context)}
 	if p := c.Position; p != nil {
 		if p.Coarse() && c.Precise != (geo.Point{}) {
 			cp.Fixes = []model.Fix{{At: c.Precise}}

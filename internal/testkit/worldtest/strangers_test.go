@@ -1,4 +1,4 @@
-package actorstest_test
+package worldtest_test
 
 import (
 	"cmp"
@@ -17,14 +17,16 @@ import (
 	"github.com/kith-nearby/kith/actors/cell"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/testkit/worldtest"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // crowd is people who meet strangers, some of them, and what each has done.
 type crowd struct {
 	t      *testing.T
-	w      *actorstest.World
+	w      *worldtest.World
 	rng    *rand.Rand
 	rules  *model.Strangers
 	middle geo.Point
@@ -46,7 +48,7 @@ type passer struct {
 func newCrowd(t *testing.T, seed uint64) *crowd {
 	rules, err := model.NewStrangers(2000, time.Minute, time.Hour, 3, 1000, make([]byte, model.StrangerKeySize))
 	require.NoError(t, err)
-	c := &crowd{t: t, w: actorstest.NewWorld(seed, start), rules: rules}
+	c := &crowd{t: t, w: worldtest.NewWorld(seed, time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)), rules: rules}
 	c.rng = c.w.Rand
 	c.middle, err = geo.FromDegrees([]float64{0, 37.5, 65.7, 80, 84.3, 89.99}[c.rng.IntN(6)], []float64{0, 127, 179.999}[c.rng.IntN(3)])
 	require.NoError(t, err)
@@ -55,15 +57,15 @@ func newCrowd(t *testing.T, seed uint64) *crowd {
 	c.w.Loader, c.w.Permit = c, c.permit
 	c.w.Factory = func(to actors.Address, now time.Time) actors.Core {
 		switch to.Kind {
-		case actors.CellKind:
+		case protocol.CellKind:
 			return cell.New(rules, geo.Cell(to.ID), now)
-		case actors.MirrorKind:
+		case protocol.MirrorKind:
 			return cell.NewMirror(rules)
 		}
 		return user.New(&cfg, presence.UserID(to.ID), model.Session(now.UnixMicro()))
 	}
 	c.w.Watch = func(_ actors.Address, e *actors.Effect) {
-		if m, ok := e.Message.(*actors.Appear); ok {
+		if m, ok := e.Message.(*protocol.Appear); ok {
 			c.people[m.User-1].told = m.At
 		}
 	}
@@ -87,10 +89,10 @@ func (c *crowd) somewhere() geo.Point {
 	return geo.Offset(c.middle, c.rng.Float64()*3000, c.rng.Float64()*360)
 }
 
-// LoadFriends implements actorstest.Loader.
-func (c *crowd) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
+// LoadFriends implements worldtest.Loader.
+func (c *crowd) LoadFriends(id presence.UserID) *protocol.FriendsLoaded {
 	p := c.people[id-1]
-	m := &actors.FriendsLoaded{Self: presence.PublicID(fmt.Sprint("p", id)), All: model.Share{Mode: presence.Exact}, AllRev: c.rev, AsOf: c.rev, Meeting: p.meeting}
+	m := &protocol.FriendsLoaded{Self: presence.PublicID(fmt.Sprint("p", id)), All: model.Share{Mode: presence.Exact}, AllRev: c.rev, AsOf: c.rev, Meeting: p.meeting}
 	if p.ghost {
 		m.All.Mode = presence.None
 	}
@@ -100,13 +102,13 @@ func (c *crowd) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
 	return m
 }
 
-// LoadFriend implements actorstest.Loader.
-func (c *crowd) LoadFriend(id, friend presence.UserID) *actors.FriendLoaded {
-	return &actors.FriendLoaded{Friendship: model.Friendship{Friend: friend, Mine: model.Share{Mode: presence.Exact}}, Friends: slices.Contains(c.people[id-1].friends, friend)}
+// LoadFriend implements worldtest.Loader.
+func (c *crowd) LoadFriend(id, friend presence.UserID) *protocol.FriendLoaded {
+	return &protocol.FriendLoaded{Friendship: model.Friendship{Friend: friend, Mine: model.Share{Mode: presence.Exact}}, Friends: slices.Contains(c.people[id-1].friends, friend)}
 }
 
-func (c *crowd) permit(id presence.UserID, p *actors.Permitting) *actors.Permitted {
-	m := &actors.Permitted{From: p.From}
+func (c *crowd) permit(id presence.UserID, p *protocol.Permitting) *protocol.Permitted {
+	m := &protocol.Permitted{From: p.From}
 	for _, other := range c.people {
 		if c.apart(c.people[id-1], other) {
 			m.Apart = append(m.Apart, other.id)
@@ -121,7 +123,7 @@ func (c *crowd) apart(a, b *passer) bool {
 
 // enter begins a session of p.
 func (c *crowd) enter(p *passer) {
-	c.w.Start(actors.User(p.id), &actors.Attach{Conn: model.ConnID(p.id), Device: "phone"})
+	c.w.Start(protocol.User(p.id), &protocol.Attach{Conn: model.ConnID(p.id), Device: "phone"})
 	c.report(p)
 }
 
@@ -129,24 +131,24 @@ func (c *crowd) report(p *passer) {
 	p.seq++
 	now := presence.Millis(c.w.Now.UnixMilli())
 	fix := model.Fix{Seq: p.seq, TS: now, At: p.at, Accuracy: presence.Unset(), Speed: presence.Unset(), Heading: presence.Unset(), Battery: presence.Unset()}
-	c.w.Send(actors.User(p.id), user.NewReport(&model.Batch{User: p.id, Device: "phone", Conn: model.ConnID(p.id), Fixes: []model.Fix{fix}, Received: presence.Micros(now * 1000)}))
+	c.w.Send(protocol.User(p.id), user.NewReport(&model.Batch{User: p.id, Device: "phone", Conn: model.ConnID(p.id), Fixes: []model.Fix{fix}, Received: presence.Micros(now * 1000)}))
 }
 
 // happen has somebody do something, or something of the node end.
 func (c *crowd) happen() {
 	p := c.people[c.rng.IntN(len(c.people))]
-	to := actors.User(p.id)
+	to := protocol.User(p.id)
 	switch c.rng.IntN(10) {
 	case 0:
 		p.meeting.Until = 0
 		if p.id%2 == 0 { // at another node, whose message is lost
-			c.w.After(time.Minute, func() { c.w.Send(to, &actors.Resync{}) })
+			c.w.After(time.Minute, func() { c.w.Send(to, &protocol.Resync{}) })
 			return
 		}
-		c.w.Send(to, &actors.SeeStrangers{Meeting: p.meeting})
+		c.w.Send(to, &protocol.SeeStrangers{Meeting: p.meeting})
 	case 1, 2, 3, 4:
 		p.meeting = model.Meeting{Until: presence.Millis(c.w.Now.Add(48 * time.Hour).UnixMilli()), Name: fmt.Sprint(c.rng.IntN(3))}
-		c.w.Send(to, &actors.SeeStrangers{Meeting: p.meeting})
+		c.w.Send(to, &protocol.SeeStrangers{Meeting: p.meeting})
 	case 5:
 		p.at = c.somewhere()
 	case 6:
@@ -156,18 +158,18 @@ func (c *crowd) happen() {
 		if p.ghost {
 			mode = presence.None
 		}
-		c.w.Send(to, &actors.ShareChanged{Share: model.Share{Mode: mode}, Rev: c.rev})
+		c.w.Send(to, &protocol.ShareChanged{Share: model.Share{Mode: mode}, Rev: c.rev})
 	case 7:
 		if other := c.people[c.rng.IntN(len(c.people))]; other != p && !slices.Contains(p.friends, other.id) {
 			p.blocks[other.id] = !p.blocks[other.id]
-			c.w.Send(to, &actors.Estranged{Mine: true})
-			c.w.Send(actors.User(other.id), &actors.Estranged{})
+			c.w.Send(to, &protocol.Estranged{Mine: true})
+			c.w.Send(protocol.User(other.id), &protocol.Estranged{})
 		}
 	case 8:
 		c.w.Crash(to)
 		c.enter(p)
 	case 9:
-		c.w.Crash(actors.Mirror, actors.Cell(c.rules.Cells.At(p.at)))
+		c.w.Crash(protocol.Mirror, protocol.Cell(c.rules.Cells.At(p.at)))
 	}
 }
 
@@ -223,7 +225,7 @@ func TestC4_StrangersSeeWhomThePolicyShows(t *testing.T) {
 				c.w.RunFor(time.Minute)
 			}
 			for _, p := range c.people {
-				state := c.w.Ask(actors.User(p.id), func(ask actors.Ask) actors.Message { return &actors.Inspect{Ask: ask} }).(user.Snapshot)
+				state := c.w.Ask(protocol.User(p.id), func(ask actors.Ask) actors.Message { return &protocol.Inspect{Ask: ask} }).(user.Snapshot)
 				is := map[presence.UserID]model.Bucket{}
 				if state.Strangers != nil {
 					for _, s := range state.Strangers.Near {

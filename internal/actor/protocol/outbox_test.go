@@ -1,4 +1,4 @@
-package actors_test
+package protocol_test
 
 import (
 	"testing"
@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -15,9 +16,9 @@ import (
 func TestResetLeavesNothingBehind(t *testing.T) {
 	var out actors.Outbox
 	near, gone := []model.Near{{Position: &presence.Position{}}}, []model.Gone{{User: "ann"}}
-	*out.Change() = model.Change{Full: true, Near: near, Gone: gone, Self: &model.Self{}, Far: &model.Change{}}
-	out.Send(actors.User(1), &actors.Tick{})
-	out.Push(7, out.Change())
+	*protocol.ChangeOf(&out) = model.Change{Full: true, Near: near, Gone: gone, Self: &model.Self{}, Far: &model.Change{}}
+	out.Send(protocol.User(1), &actors.Tick{})
+	protocol.Push(&out, 7, protocol.ChangeOf(&out))
 	out.Timer(time.Unix(1, 0))
 	out.Reply(3, "answer")
 	used := out.Effects
@@ -25,7 +26,7 @@ func TestResetLeavesNothingBehind(t *testing.T) {
 	out.Reset()
 	require.Empty(t, out.Effects)
 	require.Equal(t, make([]actors.Effect, 4), used)
-	require.Equal(t, &model.Change{Near: near[:0], Gone: gone[:0]}, out.Change())
+	require.Equal(t, &model.Change{Near: near[:0], Gone: gone[:0]}, protocol.ChangeOf(&out))
 	require.Nil(t, near[0].Position)
 	require.Zero(t, gone[0])
 }

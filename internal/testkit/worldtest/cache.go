@@ -1,9 +1,10 @@
-package actorstest
+package worldtest
 
 import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -38,14 +39,14 @@ func (c *Cache) Put(now time.Time, e model.Entry) actors.Message {
 	}
 	old, ok := c.Get(now, e.User)
 	if ok && old.Session > e.Session {
-		return &actors.Superseded{Session: old.Session}
+		return &protocol.Superseded{Session: old.Session}
 	}
 	if c.entries == nil {
 		c.entries = map[presence.PublicID]cached{}
 	}
 	c.entries[e.User] = cached{e, now.Add(max(c.TTL, time.Duration(e.Lasts)*time.Millisecond))}
 	if !ok && !e.First {
-		return &actors.Resync{}
+		return &protocol.Resync{}
 	}
 	return nil
 }
@@ -62,8 +63,8 @@ func (c *Cache) remove(e *model.Entry) {
 	}
 }
 
-func (c *Cache) locate(now time.Time, ids []presence.UserID, names []presence.PublicID) *actors.Located {
-	located := &actors.Located{Asked: ids, Partial: c.Away}
+func (c *Cache) locate(now time.Time, ids []presence.UserID, names []presence.PublicID) *protocol.Located {
+	located := &protocol.Located{Asked: ids, Partial: c.Away}
 	for i, id := range ids {
 		name := names[i]
 		if name == "" && c.Name != nil {
@@ -82,11 +83,11 @@ func (w *World) cache(from actors.Address, e *actors.Effect) {
 	entry := e.Value.(*model.Entry)
 	switch {
 	case w.Cache == nil:
-	case e.Kind == actors.Uncache:
+	case e.Kind == protocol.UncacheEffect:
 		w.Cache.remove(entry)
 	default:
 		if news := w.Cache.Put(w.Now, *entry); news != nil {
-			w.post(from, 0, news, w.delay()) // for the user: the next life gets it too
+			w.Later(from, news) // for the user: the next life gets it too
 		}
 	}
 }

@@ -1,20 +1,21 @@
-package actors
+package protocol
 
 import (
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // WatchlistChanged says that the user's places, SOS or alert choices have changed in the store.
-type WatchlistChanged struct{ silent }
+type WatchlistChanged struct{ actors.Msg }
 
 // ReadWatchlist is the request of a Call. It is answered by a *model.Watchlist.
 type ReadWatchlist struct{ User presence.UserID }
 
 // AskPosition asks where the user is. It is answered by an OwnPosition.
 type AskPosition struct {
-	silent
-	Ask  Ask
+	actors.Msg
+	Ask  actors.Ask
 	Sent *model.Fix // came with an SOS; nil = none
 }
 
@@ -28,4 +29,4 @@ type OwnPosition struct {
 }
 
 // Closing says that the node is about to stop its actors, so that pending arrivals and departures are stored.
-type Closing struct{ silent }
+type Closing struct{ actors.Msg }

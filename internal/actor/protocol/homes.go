@@ -1,8 +1,9 @@
-package actors
+package protocol
 
 import (
 	"fmt"
 
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
@@ -13,7 +14,7 @@ import (
 
 // Claimed says that this node has become the user's home.
 type Claimed struct {
-	silent
+	actors.Msg
 	User    presence.PublicID
 	Session model.Session
 	Resume  *Checkpoint // nil = the user was offline
@@ -23,8 +24,8 @@ type Claimed struct {
 // Offer asks whether the user can follow a new connection of Device to another node.
 // It is answered by a Mobility.
 type Offer struct {
-	silent
-	Ask    Ask
+	actors.Msg
+	Ask    actors.Ask
 	Device model.DeviceID
 }
 
@@ -41,7 +42,7 @@ const (
 // Displaced tells friends that the sender's session has lost to a later one on another node,
 // which may not know them.
 type Displaced struct {
-	silent
+	actors.Msg
 	From    presence.UserID
 	Version model.Version
 }
@@ -67,15 +68,15 @@ type Park struct {
 // CacheLost says that the location cache may have lost entries. Every user writes theirs
 // again; one who has looked for friends since then looks again.
 type CacheLost struct {
-	silent
+	actors.Msg
 	Since presence.Millis
 }
 
 // HandOver ends the session as Superseded does. It is answered by a *Checkpoint, which
 // is nil if Session is not later than the actor's.
 type HandOver struct {
-	silent
-	Ask     Ask
+	actors.Msg
+	Ask     actors.Ask
 	Session model.Session
 	Device  model.DeviceID // has connected to the new home, which replaces its connection here; "" = none
 }
@@ -83,7 +84,7 @@ type HandOver struct {
 // Renew rewrites the user's entry in the location cache, unless a report has done so
 // within Idle. The entry stays alive, and the write reveals a second home.
 type Renew struct {
-	silent
+	actors.Msg
 	Idle presence.Millis
 }
 

@@ -1,6 +1,7 @@
-package actors
+package protocol
 
 import (
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -8,21 +9,21 @@ import (
 
 // WatchFar starts or stops pushing the friends beyond the radius to a connection.
 type WatchFar struct {
-	silent
+	actors.Msg
 	Conn model.ConnID
 	On   bool
 }
 
 // ListFriends asks for all visible friends, near and far.
 type ListFriends struct {
-	silent
-	Ask Ask // answered by a []model.Near, once the far friends have replied
+	actors.Msg
+	Ask actors.Ask // answered by a []model.Near, once the far friends have replied
 }
 
 // Subscribe asks a friend for a Told after every report, at any distance, or cancels that.
 // A subscription expires unless it is repeated.
 type Subscribe struct {
-	silent
+	actors.Msg
 	From    presence.UserID
 	Node    mesh.Node // the sender's home
 	Version model.Version
@@ -32,7 +33,7 @@ type Subscribe struct {
 
 // Subscribed confirms a Subscribe: the sender's node allows sharing at any distance.
 type Subscribed struct {
-	silent
+	actors.Msg
 	From presence.UserID
 }
 
@@ -53,4 +54,4 @@ type HeldPositions struct {
 }
 
 // SaveLastKnown has a user save the last known position, and that in kept rooms, now, because the node is stopping.
-type SaveLastKnown struct{ silent }
+type SaveLastKnown struct{ actors.Msg }

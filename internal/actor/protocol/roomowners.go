@@ -1,9 +1,10 @@
-package actors
+package protocol
 
 import (
 	"fmt"
 	"time"
 
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -15,7 +16,7 @@ import (
 // FindRoom asks the ledger for a room's owner. A room without one is pinned to this node.
 // Answered by RoomFound, or not at all if no reachable node can serve the room now.
 type FindRoom struct {
-	silent
+	actors.Msg
 	User presence.UserID
 	Room presence.RoomID
 	Key  model.RoomKey
@@ -25,7 +26,7 @@ func (m *FindRoom) String() string { return fmt.Sprintf("find-room %s key=%d", m
 
 // RoomFound answers FindRoom.
 type RoomFound struct {
-	silent
+	actors.Msg
 	Room  model.RoomKey
 	Owner mesh.Node // 0 = this node
 }
@@ -34,7 +35,7 @@ func (m *RoomFound) String() string { return fmt.Sprintf("room-found %d owner=%d
 
 // Grant tells a room how long it may serve. Each Grant replaces the previous one.
 type Grant struct {
-	silent
+	actors.Msg
 	Room    presence.RoomID
 	Key     model.RoomKey
 	Until   time.Time // zero = suspended until the next Grant
@@ -52,4 +53,6 @@ func (m *Grant) String() string {
 }
 
 // Nobody tells the ledger that the room's actor is not running.
-func (m *Grant) Nobody() (Address, Message) { return Ledger, &Roll{Room: m.Room, Key: m.Key} }
+func (m *Grant) Nobody() (actors.Address, actors.Message) {
+	return Ledger, &Roll{Room: m.Room, Key: m.Key}
+}

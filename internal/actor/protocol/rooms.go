@@ -1,9 +1,10 @@
-package actors
+package protocol
 
 import (
 	"fmt"
 	"time"
 
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -21,7 +22,7 @@ const (
 // Join tells a user's actor that the user is in a room, as the store has it. Conn is who
 // asked, and gets the room's state; the others get it if the user was not there before.
 type Join struct {
-	silent
+	actors.Msg
 	Stay model.Stay
 	Conn model.ConnID // 0 = nobody did
 	Full bool         `cbor:",omitempty"` // the room has no seat, and the user waits for one
@@ -31,8 +32,8 @@ func (m *Join) String() string { return fmt.Sprintf("join %v conn=%d", m.Stay, m
 
 // Quit tells a user's actor that the user is in a room no more.
 type Quit struct {
-	silent
-	Ask   Ask // 0 = nobody waits; answered by true
+	actors.Msg
+	Ask   actors.Ask // 0 = nobody waits; answered by true
 	Room  model.RoomKey
 	Why   presence.Why
 	Visit uint64       // the last that is over; 0 = all
@@ -41,7 +42,7 @@ type Quit struct {
 
 // HideIn says whether a user's positions are hidden in a room.
 type HideIn struct {
-	silent
+	actors.Msg
 	Room   model.RoomKey
 	Hidden bool
 }
@@ -50,7 +51,7 @@ type HideIn struct {
 // whether the user is listed among the absent, or who sees the stored position. The actor of a friend
 // gets it when the user's last known position is withdrawn from that friend.
 type Withdrawn struct {
-	silent
+	actors.Msg
 	User presence.UserID
 	Rev  uint64 // see model.KeptPosition
 	// Viewer is set for the user's own actor if the position is withdrawn from that friend, who
@@ -61,19 +62,19 @@ type Withdrawn struct {
 // SeePeers asks a user's actor for the peers of the user's rooms. Answered by a []presence.RoomPeer,
 // without the rooms that do not answer in time.
 type SeePeers struct {
-	silent
-	Ask Ask
+	actors.Msg
+	Ask actors.Ask
 }
 
 // WatchAbsent has a connection told of changes among the absent by events, instead of states.
 type WatchAbsent struct {
-	silent
+	actors.Msg
 	Conn model.ConnID
 }
 
 // News is what a room tells a peer.
 type News struct {
-	silent
+	actors.Msg
 	Room   model.RoomKey
 	Visit  uint64 // of the peer
 	Tenure uint64 // of the sender; 0 = it has none
@@ -98,7 +99,7 @@ type Shown struct {
 // Enter says that a user is in a room, perhaps again. A new peer, and Conn, get News
 // with the state. The user's actor repeats it periodically, which repairs any lost message.
 type Enter struct {
-	silent
+	actors.Msg
 	Stay    model.Stay
 	Conn    model.ConnID // of Join
 	Shown   Shown
@@ -116,7 +117,7 @@ func (m *Enter) String() string { return fmt.Sprintf("enter %v conn=%d", m.Stay,
 
 // Seated confirms an Enter.
 type Seated struct {
-	silent
+	actors.Msg
 	Room   model.RoomKey
 	Node   mesh.Node // of the sender
 	Tenure uint64
@@ -129,7 +130,7 @@ func (m *Seated) String() string {
 }
 
 // StaysChanged tells a user's actor that the user belongs to a room without having joined it.
-type StaysChanged struct{ silent }
+type StaysChanged struct{ actors.Msg }
 
 // ResumeStays is a Call that makes a user present in all their rooms. The value of its Result
 // is a []model.Stay, in which Visit is 0 for a room that has no seat.
@@ -140,7 +141,7 @@ type ResumeStays struct {
 
 // Placed says where a peer is.
 type Placed struct {
-	silent
+	actors.Msg
 	User    presence.UserID
 	Visit   uint64
 	Shown   Shown
@@ -150,11 +151,13 @@ type Placed struct {
 }
 
 // Nobody asks the sender to enter again if the room's actor is not running.
-func (m *Placed) Nobody() (Address, Message) { return UserAt(m.User, m.Node), &Greet{Room: m.Room} }
+func (m *Placed) Nobody() (actors.Address, actors.Message) {
+	return UserAt(m.User, m.Node), &Greet{Room: m.Room}
+}
 
 // UserAt is the address of a user's actor at a node.
-func UserAt(id presence.UserID, node mesh.Node) Address {
-	return Address{Kind: UserKind, Node: node, ID: uint64(id)}
+func UserAt(id presence.UserID, node mesh.Node) actors.Address {
+	return actors.Address{Kind: UserKind, Node: node, ID: uint64(id)}
 }
 
 func (m *Placed) String() string {
@@ -163,7 +166,7 @@ func (m *Placed) String() string {
 
 // CurbsChanged says that how a peer shares with somebody has changed, or whom they block.
 type CurbsChanged struct {
-	silent
+	actors.Msg
 	User presence.UserID
 	// Reviews counts these changes. Every position carries the count, so none is shown under
 	// outdated curbs if this message is lost.
@@ -172,7 +175,7 @@ type CurbsChanged struct {
 
 // Part says that a user is in a room no more.
 type Part struct {
-	silent
+	actors.Msg
 	User  presence.UserID
 	Visit uint64
 	Why   presence.Why
@@ -182,11 +185,13 @@ type Part struct {
 }
 
 // Nobody tells the sender that there is no room to wait for.
-func (m *Part) Nobody() (Address, Message) { return UserAt(m.User, m.Node), &Greet{Room: m.Room} }
+func (m *Part) Nobody() (actors.Address, actors.Message) {
+	return UserAt(m.User, m.Node), &Greet{Room: m.Room}
+}
 
 // Forget says that a user was erased: what they wrote goes, also where they were before.
 type Forget struct {
-	silent
+	actors.Msg
 	User presence.PublicID
 	// Kicked means that the user was only kicked from this room.
 	Kicked bool `cbor:",omitempty"`
@@ -194,17 +199,17 @@ type Forget struct {
 
 // RoomChanged says what a room is now.
 type RoomChanged struct {
-	silent
+	actors.Msg
 	Room *model.Room
 }
 
 // CloseRoom ends a room, which the store has no more.
-type CloseRoom struct{ silent }
+type CloseRoom struct{ actors.Msg }
 
 // Greet asks a user's actor to enter again: the room does not know the user, or is no
 // longer served at the sender's node.
 type Greet struct {
-	silent
+	actors.Msg
 	Room model.RoomKey
 	Node mesh.Node // of the sender
 }
@@ -214,8 +219,8 @@ func (m *Greet) String() string { return fmt.Sprintf("greet %d", m.Room) }
 // Say writes a message in a room. The user's actor passes it on, so that all that the
 // user says and does there comes in order. Answered by a RoomAnswer.
 type Say struct {
-	silent
-	Ask  Ask
+	actors.Msg
+	Ask  actors.Ask
 	User presence.UserID
 	Room presence.RoomID
 	Text string
@@ -225,14 +230,14 @@ type Say struct {
 }
 
 // Nobody refuses the message if the room's actor is not running.
-func (m *Say) Nobody() (Address, Message) {
+func (m *Say) Nobody() (actors.Address, actors.Message) {
 	return UserAt(m.User, m.Node), &Answered{Ask: m.Ask, Answer: RoomAnswer{Refusal: NotNow}}
 }
 
 // Signal passes Data to one peer, on the way of Say. Answered by a RoomAnswer.
 type Signal struct {
-	silent
-	Ask  Ask
+	actors.Msg
+	Ask  actors.Ask
 	User presence.UserID
 	Room presence.RoomID
 	To   presence.PublicID
@@ -241,14 +246,14 @@ type Signal struct {
 }
 
 // Nobody refuses the signal if the room's actor is not running.
-func (m *Signal) Nobody() (Address, Message) {
+func (m *Signal) Nobody() (actors.Address, actors.Message) {
 	return UserAt(m.User, m.Node), &Answered{Ask: m.Ask, Answer: RoomAnswer{Refusal: NotNow}}
 }
 
 // Answered carries a RoomAnswer to the user's actor, since an Ask is valid only at its node.
 type Answered struct {
-	silent
-	Ask    Ask
+	actors.Msg
+	Ask    actors.Ask
 	Answer RoomAnswer
 }
 
@@ -309,7 +314,7 @@ func (w *RoomWish) String() string {
 
 // Consulted is the answer to Consult.
 type Consulted struct {
-	silent
+	actors.Msg
 	Wish     *RoomWish
 	Gone     bool        // there is no such room (any more); nothing else is set
 	Room     *model.Room // ServeRoom, ReadRoster
@@ -328,7 +333,7 @@ type Consulted struct {
 // that has changed, and once a minute. In a cluster it also requests the pin, and is
 // answered by a Grant.
 type Roll struct {
-	silent
+	actors.Msg
 	Room   presence.RoomID
 	Key    model.RoomKey // distinguishes successive rooms with the same id
 	Served bool          // false: not any more

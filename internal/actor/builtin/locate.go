@@ -1,66 +1,51 @@
-package host
+package builtin
 
 import (
 	"context"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/port"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/presence"
 )
 
-// lookup asks all shards which of some users have an actor here. Each shard
-// marks those that are its own; the last one sends the answer, or has the Locator
-// asked for the others. The asker is in its shard's directory before it asks: so
-// of two that ask for each other, at least one finds the other.
+// lookup finds which of some users have an actor here, and then asks the Locator for the others.
 //
 // Who is here is told together with who is elsewhere: one answer, one view. So the
 // time for that is short, and counts from the question. Those who wait their turn
 // use it up too, and since all have the same time, each is answered in it, however
 // many wait and whatever hangs.
 type lookup struct {
-	h      *Host
-	from   origin
+	s      *Server
+	from   port.Origin
 	asked  []presence.UserID
 	names  []presence.PublicID // in the order of asked; nil = not known
-	online []bool              // by place in asked; each is written by one shard only
+	online []bool              // by place in asked
 	nodes  []mesh.Node         // likewise, where they are; nil = all here
-	left   atomic.Int32
-	until  time.Time // when it is answered at the latest
+	until  time.Time           // when it is answered at the latest
 }
 
-func (h *Host) locate(from origin, e *actors.Effect) {
-	l := &lookup{h: h, from: from, asked: e.Users, online: make([]bool, len(e.Users))}
-	l.names, _ = e.Value.([]presence.PublicID)
-	l.until = time.Now().Add(h.cfg.LocateTimeout)
-	l.left.Store(int32(len(h.users.shards)))
-	for _, s := range h.users.shards {
-		s.do(func() { l.look(s) })
-	}
+func (s *Server) locate(from port.Origin, e *actors.Effect) {
+	a := protocol.ArgsOf(e)
+	l := &lookup{s: s, from: from, asked: a.Users, names: a.Names, until: time.Now().Add(s.cfg.LocateTimeout)}
+	s.runtime.Find(protocol.UserKind, len(l.asked), func(i int) uint64 { return uint64(l.asked[i]) }, l.foundHere)
 }
 
-func (l *lookup) look(s *shard) {
-	for i, id := range l.asked {
-		if l.h.shardOf(uint64(id)) == s.number {
-			_, r := s.directory.find(uint64(id))
-			l.online[i] = r != nil
-		}
-	}
-	if l.left.Add(-1) > 0 {
+func (l *lookup) foundHere(online []bool) {
+	if l.online = online; l.s.ports.Locator == nil || !slices.Contains(online, false) {
+		l.s.runtime.Answer(l.from, l.found())
 		return
 	}
-	if l.h.ports.Locator != nil && slices.Contains(l.online, false) {
-		l.h.submit(laneKey{limits: &l.h.locates}, job{l.from, l.elsewhere, func(error) actors.Message { return l.join(nil) }})
-		return
-	}
-	l.h.answer(l.from, l.found())
+	job := port.Job{From: l.from, Run: l.elsewhere, Fail: func(error) actors.Message { return l.join(nil) }}
+	l.s.runtime.Submit(port.Lane{Limits: &l.s.locates}, job)
 }
 
 // found is the answer.
-func (l *lookup) found() *actors.Located {
-	found := &actors.Located{Asked: l.asked}
+func (l *lookup) found() *protocol.Located {
+	found := &protocol.Located{Asked: l.asked}
 	for i, id := range l.asked {
 		if l.online[i] {
 			found.Online = append(found.Online, id)
@@ -77,14 +62,14 @@ func (l *lookup) found() *actors.Located {
 func (l *lookup) elsewhere(ctx context.Context) actors.Message {
 	// In a long queue, every lookup would start just before its deadline and fail. Since each is
 	// then repeated, the queue would never shrink.
-	if time.Until(l.until) < l.h.cfg.LocateTimeout/2 || ctx.Err() != nil {
+	if time.Until(l.until) < l.s.cfg.LocateTimeout/2 || ctx.Err() != nil {
 		return l.join(nil)
 	}
 	ctx, cancel := context.WithDeadline(ctx, l.until)
 	defer cancel()
 	ids, names := l.others()
-	found := l.h.ports.Locator.Locate(ctx, presence.UserID(l.from.ID), ids, names)
-	l.h.locatorFails.Store(found == nil || found.Err != nil || found.Partial)
+	found := l.s.ports.Locator.Locate(ctx, presence.UserID(l.from.ID), ids, names)
+	l.s.locatorFails.Store(found == nil || found.Err != nil || found.Partial)
 	return l.join(found)
 }
 
@@ -107,9 +92,9 @@ func (l *lookup) others() (ids []presence.UserID, names []presence.PublicID) {
 }
 
 // join adds what the Locator answered; nil = nothing.
-func (l *lookup) join(beyond *actors.Located) *actors.Located {
+func (l *lookup) join(beyond *protocol.Located) *protocol.Located {
 	if beyond == nil || beyond.Err != nil {
-		beyond = &actors.Located{Partial: true}
+		beyond = &protocol.Located{Partial: true}
 	}
 	there := make(map[presence.UserID]mesh.Node, len(beyond.Online))
 	for i, id := range beyond.Online {
@@ -133,7 +118,7 @@ func (l *lookup) join(beyond *actors.Located) *actors.Located {
 	answer := l.found()
 	answer.Searched = beyond.Searched
 	if answer.Partial = beyond.Partial; answer.Partial {
-		l.h.metrics.partial.Inc()
+		l.s.metrics.partial.Inc()
 	}
 	return answer
 }

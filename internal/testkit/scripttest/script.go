@@ -1,4 +1,5 @@
-package actorstest
+// Package scripttest runs the scripts of a Core's tests: messages in, effects out.
+package scripttest
 
 import (
 	"os"
@@ -11,15 +12,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/protocol"
 )
 
-// RunScripts runs each scenario script in testdata/*.txt as a subtest. A script has one
+// Run runs each scenario script in testdata/*.txt as a subtest. A script has one
 // command per line, followed by its expected output, indented by a tab. Lines that begin
 // with # are comments.
 //
 // begin is called once per script and returns the function that executes a command. With
 // rewrite, the scripts are updated with the actual output instead of compared with it.
-func RunScripts(t *testing.T, rewrite bool, begin func(t *testing.T) func(line string) (output string)) {
+func Run(t *testing.T, rewrite bool, begin func(t *testing.T) func(line string) (output string)) {
 	files, err := filepath.Glob("testdata/*.txt")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
@@ -104,5 +106,5 @@ func (c Command) Number(key string) uint64 {
 func Step(core actors.Core, now time.Time, m actors.Message) string {
 	var out actors.Outbox
 	core.Step(now, m, &out)
-	return out.String()
+	return protocol.Text(&out)
 }

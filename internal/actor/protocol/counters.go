@@ -1,6 +1,10 @@
-package actors
+package protocol
 
-import "github.com/kith-nearby/kith/internal/model"
+import (
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
+	"github.com/kith-nearby/kith/internal/model"
+)
 
 // Counter is something that Cores count, for metrics.
 type Counter uint8
@@ -31,3 +35,8 @@ const (
 
 // GoneFor is the counter of friends who left a view for reason r.
 func GoneFor(r model.Reason) Counter { return GoneBy + Counter(r) }
+
+// Count adds n to a counter.
+func Count(out *actors.Outbox, c Counter, n int) { out.Counts[c] += uint64(n) }
+
+var _ = scratch.Counts{Counters - 1: 0} // does not compile if they do not fit

@@ -1,8 +1,9 @@
-package actors
+package protocol
 
 import (
 	"fmt"
 
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
@@ -17,21 +18,21 @@ import (
 //	                              └───CrowdShown───►   └─────Surroundings────►
 
 // Cell is the address of a geohash cell's actor. In a cluster, the host finds its node.
-func Cell(id geo.Cell) Address { return Address{Kind: CellKind, ID: uint64(id)} }
+func Cell(id geo.Cell) actors.Address { return actors.Address{Kind: CellKind, ID: uint64(id)} }
 
 // Mirror is the address of the actor that knows the cells for all users of a node.
-var Mirror = Address{Kind: MirrorKind, ID: 1}
+var Mirror = actors.Address{Kind: MirrorKind, ID: 1}
 
 // SeeStrangers says that a user wants to see strangers and be seen by them, or no more.
 type SeeStrangers struct {
-	silent
+	actors.Msg
 	model.Meeting // until 0: no more
 }
 
 // Appear says that a user is in a cell until the tick after the next. It is said again
 // at each tick, and starts the cell's actor.
 type Appear struct {
-	silent
+	actors.Msg
 	User    presence.UserID
 	Node    mesh.Node // where the user lives; set by the receiving node
 	Session model.Session
@@ -117,14 +118,14 @@ func (l ListFailure) Format(f fmt.State, _ rune) { _, _ = fmt.Fprint(f, "list-fa
 
 // Disappear says that a user has left a cell. It counts at the next tick.
 type Disappear struct {
-	silent
+	actors.Msg
 	User    presence.UserID
 	Session model.Session
 }
 
 // LookAround asks who may be shown to a user who looks from a told cell. It starts the mirror.
 type LookAround struct {
-	silent
+	actors.Msg
 	User presence.UserID
 	From geo.Point
 	Pool string
@@ -134,7 +135,7 @@ func (l *LookAround) String() string { return fmt.Sprintf("look-around user=%d",
 
 // Surroundings is the answer to LookAround, the same for all who look from one cell.
 type Surroundings struct {
-	silent
+	actors.Msg
 	From    geo.Point
 	Pool    string
 	Tick    int64         // of which this is
@@ -173,7 +174,7 @@ type Passer struct {
 // ShowCrowd asks a geohash cell how the Crowds of a pool have changed since tick Since of
 // its life Life.
 type ShowCrowd struct {
-	silent
+	actors.Msg
 	Node  mesh.Node // of the mirror that asks; set by the receiving node
 	Cell  geo.Cell
 	Life  presence.Millis
@@ -184,16 +185,18 @@ type ShowCrowd struct {
 }
 
 // Asker is the address of the mirror that asks.
-func (s *ShowCrowd) Asker() Address { return Address{Kind: MirrorKind, Node: s.Node, ID: Mirror.ID} }
+func (s *ShowCrowd) Asker() actors.Address {
+	return actors.Address{Kind: MirrorKind, Node: s.Node, ID: Mirror.ID}
+}
 
 // Nobody is the answer in the stead of an actor that is not there: so is no one else.
-func (s *ShowCrowd) Nobody() (Address, Message) {
+func (s *ShowCrowd) Nobody() (actors.Address, actors.Message) {
 	return s.Asker(), &CrowdShown{Cell: s.Cell, Asked: s.Asked, Pool: s.Pool}
 }
 
 // CrowdShown is the answer to ShowCrowd, or a part of it.
 type CrowdShown struct {
-	silent
+	actors.Msg
 	Node   mesh.Node // of the cell; set by the receiving node
 	Cell   geo.Cell
 	Life   presence.Millis // when the cell's actor began; 0 = there is none
@@ -212,7 +215,7 @@ func (c *CrowdShown) String() string { return fmt.Sprintf("crowd-shown crowds=%d
 
 // Estranged tells a user that somebody has become a stranger to them, or ceased to be.
 type Estranged struct {
-	silent
+	actors.Msg
 	Mine bool // by what the user has done
 }
 
@@ -231,7 +234,7 @@ func (p *Permitting) Format(f fmt.State, _ rune) {
 
 // Permitted is the answer to Permit.
 type Permitted struct {
-	silent
+	actors.Msg
 	From  geo.Point         // the cell from which the user may look
 	Pool  string            // at which the user may look
 	Limit bool              // the user's own cell would be one too many today

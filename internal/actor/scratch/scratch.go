@@ -1,0 +1,25 @@
+// Package scratch has the part of an actors.Outbox that only the actors of a port.Server use.
+// It lets their Steps count and allocate without a cost per message.
+package scratch
+
+// Space outlasts a Step, and is shared by the Cores that use the same Outbox.
+type Space struct {
+	Counts Counts
+	Shared *Shared // of this actor's shard; nil = it has none
+
+	Reused any  // a value that effects may point to until they have been applied
+	InUse  bool // Reused belongs to the current Step
+}
+
+// Counts says what has happened, for metrics. The host collects them after each turn.
+type Counts [20]uint64
+
+// Shared is storage for the Cores of one shard, which never run at the same time. It lets them
+// allocate memory together; they must not communicate through it.
+type Shared struct{ Value any }
+
+// Releaser is a Core that holds memory in Shared. Release is called once when the actor has
+// ended, also after a panic, and must not panic itself.
+type Releaser interface {
+	Release()
+}
