@@ -17,13 +17,13 @@ import (
 	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/node/jobs"
-	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/node/probe"
 	"github.com/kith-nearby/kith/internal/node/status"
 	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/webhook"
 	"github.com/kith-nearby/kith/internal/work/job"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -84,7 +84,7 @@ func openCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now f
 
 // Close closes the store, once all nodes have ended.
 func (c *Common) Close() error {
-	within, cancel := context.WithTimeout(context.Background(), ForcedExit/2)
+	within, cancel := context.WithTimeout(context.Background(), task.ForcedExit/2)
 	defer cancel()
 	if c.changes != nil {
 		c.changes.Close()
@@ -126,7 +126,7 @@ func (c *Common) SetCards(ctx context.Context, people []model.Person) error {
 // openCommon takes what the nodes have in common, or opens it for this node alone.
 func (n *Node) openCommon(ctx context.Context) (_ closer, err error) {
 	open := func(ctx context.Context) (*Common, error) {
-		c := doctor.Candidate{Config: &n.cfg, Cluster: (*membership.Override)(n.opt.Cluster), OwnListener: n.opt.Listen != nil, Now: n.now, Log: n.log}
+		c := doctor.Candidate{Config: &n.cfg, Cluster: n.opt.Cluster, OwnListener: n.opt.Listen != nil, Now: n.now, Log: n.log}
 		return openCommon(ctx, &n.cfg, n.log, n.now, n.opt.probe.Transport, c.Check)
 	}
 	release := func() error { return nil }

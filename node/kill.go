@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/node/status"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // farewell is how long clients may take to go from a node that quits.
@@ -37,7 +38,7 @@ func (n *Node) Kill() {
 		cuts.Go(n.hub.Stop)
 		n.mode.cut(over, &cuts)
 		cuts.Wait()
-		before, cancel := context.WithTimeout(context.Background(), ForcedExit)
+		before, cancel := context.WithTimeout(context.Background(), task.ForcedExit)
 		defer cancel()
 		_ = n.end(before, over) // history that was not written is lost, and clients send it again
 	})

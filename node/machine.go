@@ -7,6 +7,7 @@ import (
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/changelog"
 	"github.com/kith-nearby/kith/internal/node/machine"
+	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/node/probe"
 	"github.com/kith-nearby/kith/internal/work/job"
 )
@@ -17,7 +18,7 @@ func (o *Options) onMachine(m *machine.Machine) {
 		o.probe.Transport = m.Transport()
 	}
 	if m.SharesDatabase() {
-		o.Cluster = &Cluster{Secret: m.Secret, Gossip: m.Gossip, Link: m.Link}
+		o.Cluster = &membership.Override{Secret: m.Secret, Gossip: m.Gossip, Link: m.Link}
 	}
 }
 

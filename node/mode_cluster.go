@@ -60,7 +60,7 @@ func (m *clusterMode) readTick() time.Duration { return m.n.cfg.Cluster.Tick }
 func (m *clusterMode) openOthers(ctx context.Context) (_ closer, err error) {
 	n, way := m.n, m.n.app.Courier()
 	way.Now, way.Log, way.Wait = n.now, n.log, min(way.Wait, m.readTick())
-	m.others, err = membership.Open(ctx, &n.cfg, (*membership.Override)(n.opt.Cluster), way, membership.Ports{
+	m.others, err = membership.Open(ctx, &n.cfg, n.opt.Cluster, way, membership.Ports{
 		Store: n.store, Users: n.users.Load, Ready: m.ready, Problem: n.ready.Problem, Changed: n.app.Follow, Now: n.now, Log: n.log, Metrics: n.metrics,
 		Crowded: socket.CrowdOf(n.hub).Until, Lag: n.common.changes.Lag, Network: n.opt.Machine.Net(), Kinds: n.app.Kinds(),
 	})

@@ -52,19 +52,14 @@ import (
 	"github.com/kith-nearby/kith/node/config"
 )
 
-// Options is what a Node needs besides its configuration. Log is needed.
+// Options is what a Node needs besides its configuration.
 type Options struct {
-	Log      *slog.Logger
-	Version  string                                  // of the program, for the operator
-	Dropped  func() uint64                           // lines of the log that nobody took; nil = none
-	Dev      bool                                    // browser pages of this machine may call
-	Personas http.Handler                            // answers whom one may be on the map page; nil = nobody
-	Listen   func(addr string) (net.Listener, error) // nil = TCP
-	Now      func() time.Time                        // nil = time.Now
-	Common   *Common                                 // of several nodes; nil = this one opens its own, and closes it
-	Cluster  *Cluster                                // how it meets others; nil = it is alone, and refuses to start beside another
+	Log     *slog.Logger                            // required
+	Version string                                  // of the program, for the operator
+	Listen  func(addr string) (net.Listener, error) // nil = TCP
+	Now     func() time.Time                        // nil = time.Now
 
-	// The rest adds actors of the program's own; see docs/actors.md.
+	// These add the program's own actors; see docs/actors.md.
 
 	Kinds []Kind
 	// Services registers the handlers of the requests that those actors pass to Outbox.Call.
@@ -80,17 +75,15 @@ type Options struct {
 	// Machine runs the node in a test of package nodetest. It replaces Listen and Cluster.
 	Machine *machine.Machine
 
-	probe *probe.Probe // from the context of Open
-}
+	// The kith command sets these.
 
-// Cluster has a node meet the others of its redis.stage: who is there it knows by
-// gossip, and what users of two nodes tell each other crosses a link. The nodes must
-// share the store too, since it gives users their ids. It overrides the cluster.* keys,
-// and also allows nodes of one process to share SQLite through Common.
-type Cluster struct {
-	Secret       []byte        // the same at all nodes, at least cluster.MinSecret bytes
-	Gossip, Link string        // IP:PORT to listen at; "" = a free port of loopback
-	Probe        time.Duration // how often gossip looks after another node, see cluster.Config; 0 = 1s
+	Dropped  func() uint64        // lines of the log that nobody took; nil = none
+	Dev      bool                 // browser pages of this machine may call
+	Personas http.Handler         // lists the people of the demo; nil = there is no demo
+	Common   *Common              // of several nodes; nil = this one opens its own, and closes it
+	Cluster  *membership.Override // how the nodes of one process meet; nil = the cluster.* keys apply
+
+	probe *probe.Probe // from the context of Open
 }
 
 // Node is a running node. Open starts its parts in the order in which they need
@@ -170,7 +163,7 @@ func Open(ctx context.Context, cfg config.Config, opt Options) (_ *Node, err err
 	if opt.Machine != nil {
 		opt.onMachine(opt.Machine)
 	}
-	if cfg.Node.Name, err = membership.Name(ctx, cfg, (*membership.Override)(opt.Cluster)); err != nil {
+	if cfg.Node.Name, err = membership.Name(ctx, cfg, opt.Cluster); err != nil {
 		return nil, err
 	}
 	n := newNode(cfg, opt)
@@ -184,13 +177,13 @@ func Open(ctx context.Context, cfg config.Config, opt Options) (_ *Node, err err
 	return n, nil
 }
 
-// open opens parts in turn. If one fails, open ends those before it within ForcedExit:
+// open opens parts in turn. If one fails, open ends those before it within task.ForcedExit:
 // there are no clients yet to take leave of.
 func (n *Node) open(ctx context.Context, parts []part) error {
 	for _, open := range parts {
 		end, err := open(ctx)
 		if err != nil {
-			ctx, cancel := context.WithTimeout(ctx, ForcedExit)
+			ctx, cancel := context.WithTimeout(ctx, task.ForcedExit)
 			defer cancel()
 			return errors.Join(err, n.end(ctx, ctx))
 		}
@@ -198,9 +191,6 @@ func (n *Node) open(ctx context.Context, parts []part) error {
 	}
 	return nil
 }
-
-// ForcedExit is how long a node may take to close its files when it must end at once.
-const ForcedExit = task.ForcedExit
 
 // Close ends the node. The node refuses new clients, tells its clients when to
 // connect again, writes the queued history, and ends all parts. Once ctx is over,

@@ -4,11 +4,9 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/kith-nearby/kith/internal/node/pages"
 	"github.com/kith-nearby/kith/web"
 )
-
-// PersonasPath is where the map page of kith dev asks for its people to try.
-const PersonasPath = "/dev/personas.json"
 
 func (n *Node) openSite(context.Context) (closer, error) { return n.site.Open(n.cfg.UI, n.log), nil }
 
@@ -20,7 +18,7 @@ func (n *Node) pages() http.Handler {
 		return page
 	}
 	mux := http.NewServeMux()
-	mux.Handle("GET "+PersonasPath, n.opt.Personas)
+	mux.Handle("GET "+pages.PersonasPath, n.opt.Personas)
 	if page != nil {
 		mux.Handle("/", page)
 	}

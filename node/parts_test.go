@@ -90,6 +90,6 @@ func TestNode_AFailedStartEndsInTime(t *testing.T) {
 		err := n.open(t.Context(), []part{hangs, n.bounded("it", hangs), fails})
 		require.ErrorIs(t, err, broken)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
-		require.Equal(t, ForcedExit, time.Since(began))
+		require.Equal(t, task.ForcedExit, time.Since(began))
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/work/task"
@@ -83,7 +84,7 @@ func TestAdmission_RefusesOnlyTheNewcomer(t *testing.T) {
 				tc.reason = "has the same secret, database and settings"
 			}
 			require.EventuallyWithT(t, func(c *assert.CollectT) {
-				require.Contains(c, fmt.Sprint(node.LookAtPostgres(t.Context(), &cfg)), tc.reason)
+				require.Contains(c, fmt.Sprint(doctor.LookAtPostgres(t.Context(), &cfg)), tc.reason)
 			}, patience, poll)
 		})
 	}
@@ -94,7 +95,7 @@ func TestAdmission_OneSingleNodePerDatabase(t *testing.T) {
 	tw := planTown(t, 1, nil).configure(onPostgres(t))
 	cfg := tw.cfg
 	for range 2 {
-		require.Contains(t, fmt.Sprint(node.LookAtPostgres(t.Context(), &cfg)), "will be created", "doctor creates nothing")
+		require.Contains(t, fmt.Sprint(doctor.LookAtPostgres(t.Context(), &cfg)), "will be created", "doctor creates nothing")
 	}
 	tw.open()
 	_, err := openNode(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler)})
@@ -170,7 +171,7 @@ func TestAdmission_WarnsOfAnotherPushKey(t *testing.T) {
 	tw.open(0)
 	tw.cfg.Push.PrivateKey = config.Secret(push.NewKey())
 	eventually(t, func() bool {
-		return strings.Contains(fmt.Sprint(node.LookAtPostgres(t.Context(), &tw.cfg)), "push.private_key")
+		return strings.Contains(fmt.Sprint(doctor.LookAtPostgres(t.Context(), &tw.cfg)), "push.private_key")
 	})
 	tw.open(1)
 	eventually(t, func() bool { return strings.Contains(tw.log.String(), "push.private_key") })

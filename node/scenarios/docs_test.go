@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
@@ -60,7 +61,7 @@ var (
 func TestOperations_HasEveryMetric(t *testing.T) {
 	t.Parallel()
 	there := map[string]bool{}
-	for _, with := range []*node.Cluster{nil, {Secret: []byte(nodetest.Secret)}} {
+	for _, with := range []*membership.Override{nil, {Secret: []byte(nodetest.Secret)}} {
 		cfg := nodetest.Config(t)
 		cfg.Redis.URL = "redis://" + miniredis.RunT(t).Addr()
 		cfg.Feed.Ring = []string{cfg.Redis.URL}

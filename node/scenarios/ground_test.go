@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -30,7 +30,7 @@ func newGround(tw *town, changes ...func(*config.Config)) *ground {
 	t.Helper()
 	tw.now.from = dawn
 	tw.cfg.Presence.StaleAfter = 24 * time.Hour // so that people need not report all the time
-	db, err := node.OpenStore(t.Context(), &tw.cfg, tw.opt.Log)
+	db, err := database.OpenSQLite(t.Context(), &tw.cfg, tw.opt.Log)
 	require.NoError(t, err)
 	_, err = db.Secret(t.Context(), "strangers", []byte("the same in all!"))
 	require.NoError(t, err)

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/store"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
@@ -27,7 +27,7 @@ func newJobsTown(t *testing.T, grace time.Duration) *jobsTown {
 	r.cfg.Store.Retention, r.cfg.Presence.OfflineGrace, r.cfg.Presence.FixInterval = 24*time.Hour, grace, time.Second
 	r.configure(onPostgres(t), r.hook.hooks)
 	var err error
-	r.db, err = node.OpenDatabase(t.Context(), &r.cfg, r.opt.Log)
+	r.db, err = database.Open(t.Context(), &r.cfg, r.opt.Log)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, r.db.Close()) })
 	_, err = r.db.ImportFriends(t.Context(), func(yield func(store.Pair, error) bool) {

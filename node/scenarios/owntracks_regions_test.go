@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/internal/node/database"
 )
 
 // The Android app compares each fix with its regions, and sends a transition before the location.
@@ -196,7 +196,7 @@ func TestOwnTracks_RegionsOfRelease08GetUniqueNames(t *testing.T) {
 		f.ask("bob", http.MethodPut, "/v1/me/places/dad", msg{"name": "Home", "lat": latNorth(6000), "lng": 13.4, "radius_m": 150})
 		f.phone.at(1800, msg{"vel": 5})
 		require.Equal(t, "left Home", f.after(15*time.Minute))
-		db, err := sql.Open("sqlite", node.DatabaseFile(&f.cfg)+"?_pragma=busy_timeout(30000)")
+		db, err := sql.Open("sqlite", database.File(&f.cfg)+"?_pragma=busy_timeout(30000)")
 		require.NoError(t, err)
 		defer db.Close()
 		_, err = db.Exec("UPDATE tracker_region SET state = json_remove(state, '$.numbered', '$.retried')")

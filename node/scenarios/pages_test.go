@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/internal/node/pages"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -23,7 +23,7 @@ func TestPages_InServe(t *testing.T) {
 			} else {
 				require.Equal(t, http.StatusNotFound, code)
 			}
-			code, _ = tw.call(http.MethodGet, node.PersonasPath, "", nil)
+			code, _ = tw.call(http.MethodGet, pages.PersonasPath, "", nil)
 			require.Equal(t, http.StatusNotFound, code)
 		}
 	})

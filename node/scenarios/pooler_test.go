@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
@@ -43,9 +43,9 @@ func TestCluster_RunsThroughPgBouncer(t *testing.T) {
 	operator.ok(http.MethodDelete, "/v1/users/bob", nil)
 	alice.sees(nil)
 
-	findings, _ := node.LookAtPostgres(t.Context(), &r.cfg)
+	findings, _ := doctor.LookAtPostgres(t.Context(), &r.cfg)
 	require.Contains(t, findings[0].What, "through a pooler")
 	for _, f := range findings {
-		require.NotContains(t, []node.Grade{node.Faulty, node.Fatal}, f.Level, f.What)
+		require.NotContains(t, []doctor.Grade{doctor.Faulty, doctor.Fatal}, f.Level, f.What)
 	}
 }

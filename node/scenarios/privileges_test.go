@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -28,7 +28,7 @@ func TestPrivileges_ARevocationIsNamedEverywhere(t *testing.T) {
 	const remedy = `GRANT INSERT ON TABLE \w+\.sos`
 	require.Regexp(t, remedy, tw.log.String())
 	require.Regexp(t, remedy, tw.node.Ready.Problem())
-	findings, _ := node.LookAtPostgres(t.Context(), &tw.cfg)
+	findings, _ := doctor.LookAtPostgres(t.Context(), &tw.cfg)
 	require.Regexp(t, "FAULT[^}]*"+remedy, gradesAndTexts(findings))
 	tw.as("bob", 0).connect("phone").at(0) // the rest still works
 
@@ -40,7 +40,7 @@ func TestPrivileges_ARevocationIsNamedEverywhere(t *testing.T) {
 	eventually(t, func() bool { return tw.unready(0) == "" })
 }
 
-func gradesAndTexts(findings []node.Finding) (text string) {
+func gradesAndTexts(findings []doctor.Finding) (text string) {
 	for _, f := range findings {
 		text += fmt.Sprintf("{%v %v}", f.Level, f)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node"
@@ -27,7 +28,7 @@ func (tw *town) unready(slot int) string {
 
 // diagnoses reports whether what kith doctor says about the nodes of a cluster matches a pattern.
 func (tw *town) diagnoses(pattern string) bool {
-	_, found := node.LookAtPostgres(tw.t.Context(), &tw.cfg)
+	_, found := doctor.LookAtPostgres(tw.t.Context(), &tw.cfg)
 	return regexp.MustCompile(pattern).MatchString(fmt.Sprint(found))
 }
 

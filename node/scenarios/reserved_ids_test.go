@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -15,7 +15,7 @@ func TestStoredUsersWithReservedIDsKeepWorking(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		tw.start()
 		tw.close()
-		db, err := sql.Open("sqlite", node.DatabaseFile(&tw.cfg))
+		db, err := sql.Open("sqlite", database.File(&tw.cfg))
 		require.NoError(t, err)
 		_, err = db.ExecContext(t.Context(), "INSERT INTO user (public, created) VALUES ('guest~ann', 1), ('s~bob', 1)")
 		require.NoError(t, err)

@@ -13,9 +13,9 @@ import (
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
@@ -29,7 +29,7 @@ func TestRepeatedCallsWaitForTheStandby(t *testing.T) {
 	require.NoError(t, err)
 	defer primary.KillAll()
 	cfg.Store.URL = url
-	db, err := node.OpenDatabase(ctx, &cfg, slog.New(slog.DiscardHandler))
+	db, err := database.Open(ctx, &cfg, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	defer db.Close()
 	bob, _, err := db.Ensure(ctx, "bob", 1)

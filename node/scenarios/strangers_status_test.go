@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/internal/node/database"
 )
 
 // answer returns the status of a user's list, its cause and its length.
@@ -97,7 +97,7 @@ func TestStrangers_AFailedReadIsNamedAndRetried(t *testing.T) {
 				}
 				s := p.user("viewer")
 				p.later(2 * time.Second)
-				db, err := sql.Open("sqlite", node.DatabaseFile(&p.cfg)+"?_pragma=busy_timeout(5000)")
+				db, err := sql.Open("sqlite", database.File(&p.cfg)+"?_pragma=busy_timeout(5000)")
 				require.NoError(t, err)
 				defer db.Close()
 				rename := func(from, to string) {

@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/node/probe"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/internal/testkit/sqlitetest"
@@ -171,7 +172,7 @@ func (tw *town) configure(changes ...func(*config.Config)) *town {
 			common, err := node.OpenCommon(t.Context(), &tw.cfg, tw.opt.Log, tw.opt.Now)
 			require.NoError(t, err)
 			t.Cleanup(func() { assert.NoError(t, common.Close()) })
-			tw.opt.Common, tw.opt.Cluster = common, &node.Cluster{Secret: []byte(nodetest.Secret)}
+			tw.opt.Common, tw.opt.Cluster = common, &membership.Override{Secret: []byte(nodetest.Secret)}
 		}
 		tw.url = nodetest.Front(t, func() (urls []string) {
 			for _, n := range tw.nodes() {

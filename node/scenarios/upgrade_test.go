@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/migration"
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/node"
@@ -101,7 +102,7 @@ func TestO1_ClusterUpgradesBesideADumpAndGoesBack(t *testing.T) {
 		eventually(t, func() bool { return p.Sharing().Mode == "none" && p.ActiveSOS()[user].On })
 		require.Len(t, decodeAs[struct{ Fixes []any }](t, tw.as(user, 0).ok(http.MethodGet, "/v1/history", nil)).Fixes, 1)
 	}
-	require.Contains(t, fmt.Sprint(node.LookAtPostgres(t.Context(), &tw.cfg)), "is of a newer release, and permits")
+	require.Contains(t, fmt.Sprint(doctor.LookAtPostgres(t.Context(), &tw.cfg)), "is of a newer release, and permits")
 }
 
 func TestO2_RefusedNodeDoesNotMigrate(t *testing.T) {

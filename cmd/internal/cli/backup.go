@@ -12,8 +12,8 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -213,7 +213,7 @@ func (s *source) sqliteFile(c *console) (string, error) {
 	if !strings.HasPrefix(cfg.Store.URL, "sqlite:") {
 		return "", usageError{errors.New("store.url names PostgreSQL; use pg_dump and pg_restore, and then kith restore --in-place")}
 	}
-	return node.DatabaseFile(&cfg), nil
+	return database.File(&cfg), nil
 }
 
 // copyDatabase runs a backup or a restore and shows its progress.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/push"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -26,7 +26,7 @@ func (configCheckCommand) Help() string {
 // Run checks.
 func (cmd *configCheckCommand) Run(c *console) error {
 	cfg, origin, err := cmd.forNode(c)
-	if found := mapFindings(cfg.UI); len(found) > 0 && found[0].Level != node.Fine {
+	if found := mapFindings(cfg.UI); len(found) > 0 && found[0].Level != doctor.Fine {
 		err = config.Join(err, config.Faults{{Key: "ui.map_file", Wrong: found[0].What, Do: found[0].Do}})
 	}
 	if err != nil {

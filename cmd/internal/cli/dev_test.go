@@ -18,8 +18,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/cmd/internal/demo"
+	"github.com/kith-nearby/kith/internal/node/pages"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
@@ -137,7 +137,7 @@ func (d *trial) firstMove(p demo.Persona) time.Duration {
 
 func (d *trial) personas() []demo.Persona {
 	d.t.Helper()
-	code, body := d.get(node.PersonasPath, "")
+	code, body := d.get(pages.PersonasPath, "")
 	require.Equal(d.t, http.StatusOK, code, body)
 	var all []demo.Persona
 	require.NoError(d.t, json.Unmarshal([]byte(body), &all))
@@ -172,10 +172,10 @@ func TestDev_PersonasAreForThisMachine(t *testing.T) {
 	require.InDelta(t, 35.6, all[0].Lat, 1e-3)
 	require.Contains(t, d.text, "20 simulated people around 35.6,139.7")
 	for _, host := range []string{"localhost", "127.0.0.1:8080", "[::1]:80", "localhost:80"} {
-		code, _ := d.get(node.PersonasPath, host)
+		code, _ := d.get(pages.PersonasPath, host)
 		require.Equal(t, http.StatusOK, code, host)
 	}
-	code, body := d.get(node.PersonasPath, "rebound.example")
+	code, body := d.get(pages.PersonasPath, "rebound.example")
 	require.Equal(t, http.StatusForbidden, code)
 	require.NotContains(t, body, "token")
 	code, body = d.get("/", "")

@@ -17,9 +17,10 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/node/database"
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/sys/disk"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -56,42 +57,42 @@ func (cmd *doctorCommand) Run(c *console) error {
 	defer stop()
 	out := tabwriter.NewWriter(c.out, 0, 0, 2, ' ', 0)
 	faults := 0
-	entries := node.Servers(&cfg)
-	servers := sync.OnceValue(func() [][]node.Finding {
+	entries := doctor.Servers(&cfg)
+	servers := sync.OnceValue(func() [][]doctor.Finding {
 		ctx, cancel := context.WithTimeout(ctx, doctorLooks)
 		defer cancel()
-		return node.ExerciseServers(ctx, &cfg, entries)
+		return doctor.ExerciseServers(ctx, &cfg, entries)
 	})
-	stored := sync.OnceValues(func() (database, cluster []node.Finding) { return storeFindings(ctx, &cfg) })
+	stored := sync.OnceValues(func() (ofDatabase, ofCluster []doctor.Finding) { return storeFindings(ctx, &cfg) })
 	for _, part := range []struct {
 		name string
-		look func() []node.Finding
+		look func() []doctor.Finding
 	}{
-		{"configuration", func() []node.Finding { return []node.Finding{{What: "all values are valid"}} }},
-		{"auth.scoped_keys", func() []node.Finding { return scopeFindings(&cfg) }},
-		{"auth.jwks_url", func() []node.Finding { return keySetFindings(ctx, cfg.Auth.JWKSURL) }},
-		{"open files", func() []node.Finding { return fileFindings(openFiles()) }},
-		{"listen backlog", func() []node.Finding { return backlogFindings("/proc/sys/net/core/somaxconn") }},
-		{"node.data", func() []node.Finding { return dataFindings(cfg.Node.Data) }},
-		{"node.https", func() []node.Finding { return node.LookAtCertificate(&cfg) }},
-		{"ui.map_file", func() []node.Finding { return mapFindings(cfg.UI) }},
-		{"store.url", func() []node.Finding { found, _ := stored(); return found }},
-		{"redis.url", func() []node.Finding {
+		{"configuration", func() []doctor.Finding { return []doctor.Finding{{What: "all values are valid"}} }},
+		{"auth.scoped_keys", func() []doctor.Finding { return scopeFindings(&cfg) }},
+		{"auth.jwks_url", func() []doctor.Finding { return keySetFindings(ctx, cfg.Auth.JWKSURL) }},
+		{"open files", func() []doctor.Finding { return fileFindings(openFiles()) }},
+		{"listen backlog", func() []doctor.Finding { return backlogFindings("/proc/sys/net/core/somaxconn") }},
+		{"node.data", func() []doctor.Finding { return dataFindings(cfg.Node.Data) }},
+		{"node.https", func() []doctor.Finding { return doctor.LookAtCertificate(&cfg.Node) }},
+		{"ui.map_file", func() []doctor.Finding { return mapFindings(cfg.UI) }},
+		{"store.url", func() []doctor.Finding { found, _ := stored(); return found }},
+		{"redis.url", func() []doctor.Finding {
 			return serverFindings("redis.url", entries, servers(), singleNode(&cfg))
 		}},
-		{"redis.cache_urls", func() []node.Finding {
+		{"redis.cache_urls", func() []doctor.Finding {
 			if cfg.Redis.URL == "" {
 				return nil
 			}
 			return serverFindings("redis.cache_urls", entries, servers(), "the location cache uses redis.url")
 		}},
-		{"cluster", func() []node.Finding { _, found := stored(); return found }},
-		{"node.admin", func() []node.Finding { return runningFindings(ctx, &cfg) }},
-		{"push.ntfy_daily", func() []node.Finding { return ntfyFindings(ctx, &cfg) }},
-		{"feed", func() []node.Finding { return feedFindings(ctx, &cfg) }},
+		{"cluster", func() []doctor.Finding { _, found := stored(); return found }},
+		{"node.admin", func() []doctor.Finding { return runningFindings(ctx, &cfg) }},
+		{"push.ntfy_daily", func() []doctor.Finding { return ntfyFindings(ctx, &cfg) }},
+		{"feed", func() []doctor.Finding { return feedFindings(ctx, &cfg) }},
 	} {
 		for _, f := range part.look() {
-			if f.Level >= node.Faulty {
+			if f.Level >= doctor.Faulty {
 				faults++
 			}
 			fmt.Fprintf(out, "%s\t%s\t%s\n", f.Level, part.name, f)
@@ -108,32 +109,32 @@ func (cmd *doctorCommand) Run(c *console) error {
 
 // runningFindings asks a single node, if it runs, for the faults that only it can see.
 // The nodes of a cluster are asked at their link ports.
-func runningFindings(ctx context.Context, cfg *config.Config) []node.Finding {
+func runningFindings(ctx context.Context, cfg *config.Config) []doctor.Finding {
 	var stats admin.StatsBody
 	if cfg.Cluster.Enabled() || strings.HasSuffix(cfg.Node.Admin, ":0") ||
 		portAt("", cfg.Node.Admin).call(ctx, http.MethodGet, "/v1/stats", &stats, http.StatusOK) != nil || stats.Node.Problem == "" {
 		return nil
 	}
-	return []node.Finding{{Level: node.Faulty, What: "node " + stats.Node.Instance + ": " + stats.Node.Problem}}
+	return []doctor.Finding{{Level: doctor.Faulty, What: "node " + stats.Node.Instance + ": " + stats.Node.Problem}}
 }
 
 // keySetFindings fetches the identity provider's keys as a node does.
-func keySetFindings(ctx context.Context, url string) []node.Finding {
+func keySetFindings(ctx context.Context, url string) []doctor.Finding {
 	if url == "" {
 		return nil
 	}
 	set, err := edge.FetchKeySet(ctx, url)
 	if err != nil {
-		return []node.Finding{{Level: node.Faulty, What: "cannot fetch the key set: " + err.Error(), Do: "use the jwks_uri of the provider's discovery document, and check that this machine reaches it"}}
+		return []doctor.Finding{{Level: doctor.Faulty, What: "cannot fetch the key set: " + err.Error(), Do: "use the jwks_uri of the provider's discovery document, and check that this machine reaches it"}}
 	}
-	all := []node.Finding{{What: plural(len(set.Usable), "usable signing key")}}
+	all := []doctor.Finding{{What: plural(len(set.Usable), "usable signing key")}}
 	if len(set.Usable) == 0 {
-		all[0] = node.Finding{Level: node.Faulty, What: "the key set has no usable signing key", Do: "have the provider sign with an RSA, ECDSA or Ed25519 key"}
+		all[0] = doctor.Finding{Level: doctor.Faulty, What: "the key set has no usable signing key", Do: "have the provider sign with an RSA, ECDSA or Ed25519 key"}
 	}
 	for _, key := range set.Skipped {
-		f := node.Finding{What: fmt.Sprintf("key %.64q is skipped: %v", key.ID, key.Err)}
+		f := doctor.Finding{What: fmt.Sprintf("key %.64q is skipped: %v", key.ID, key.Err)}
 		if !errors.Is(key.Err, edge.ErrEncryptionKey) {
-			f.Level, f.Do = node.Unwise, "tokens signed with it are refused"
+			f.Level, f.Do = doctor.Unwise, "tokens signed with it are refused"
 		}
 		all = append(all, f)
 	}
@@ -141,21 +142,21 @@ func keySetFindings(ctx context.Context, url string) []node.Finding {
 }
 
 // storeFindings checks the database, and the cluster that shares it.
-func storeFindings(ctx context.Context, cfg *config.Config) (database, cluster []node.Finding) {
+func storeFindings(ctx context.Context, cfg *config.Config) (ofDatabase, ofCluster []doctor.Finding) {
 	if !cfg.Store.Postgres() {
-		file := node.DatabaseFile(cfg)
+		file := database.File(cfg)
 		return slices.Concat(databaseFindings(file), diskFindings(disk.Of(file)), sqliteVersionFindings(ctx, file), sqliteDefectFindings(ctx, file)), nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, doctorLooks)
 	defer cancel()
-	return node.LookAtPostgres(ctx, cfg)
+	return doctor.LookAtPostgres(ctx, cfg)
 }
 
 // sqliteDefectFindings checks the tables, indexes and triggers. Other checks report a file that cannot be read.
-func sqliteDefectFindings(ctx context.Context, file string) (all []node.Finding) {
+func sqliteDefectFindings(ctx context.Context, file string) (all []doctor.Finding) {
 	defects, _ := sqlite.Defects(ctx, file)
 	for _, defect := range defects {
-		all = append(all, node.Finding{Level: node.Faulty, What: defect})
+		all = append(all, doctor.Finding{Level: doctor.Faulty, What: defect})
 	}
 	return all
 }
@@ -169,7 +170,7 @@ func plural(n int, what string) string {
 
 // serverFindings is what is found of the servers of one key, each named by its
 // place; without a key, what that means.
-func serverFindings(key string, entries []node.Server, found [][]node.Finding, unset string) (all []node.Finding) {
+func serverFindings(key string, entries []doctor.Server, found [][]doctor.Finding, unset string) (all []doctor.Finding) {
 	for i, e := range entries {
 		for _, f := range found[i] {
 			if e.Key != key {
@@ -182,7 +183,7 @@ func serverFindings(key string, entries []node.Server, found [][]node.Finding, u
 		}
 	}
 	if len(all) == 0 && unset != "" {
-		all = []node.Finding{{What: "not set: " + unset}}
+		all = []doctor.Finding{{What: "not set: " + unset}}
 	}
 	return all
 }
@@ -190,74 +191,74 @@ func serverFindings(key string, entries []node.Server, found [][]node.Finding, u
 // fewFiles is what a node should be able to have open for ten thousand clients.
 const fewFiles = 16_384
 
-func fileFindings(limit uint64) []node.Finding {
+func fileFindings(limit uint64) []doctor.Finding {
 	switch {
 	case limit == 0:
-		return []node.Finding{{Level: node.Unwise, What: "the limit could not be read", Do: "check that ulimit -Hn prints 1048576"}}
+		return []doctor.Finding{{Level: doctor.Unwise, What: "the limit could not be read", Do: "check that ulimit -Hn prints 1048576"}}
 	case limit < fewFiles:
-		return []node.Finding{{
-			Level: node.Unwise, What: fmt.Sprintf("the limit is %d, enough for %d clients", limit, max(0, int64(limit)-socket.FileReserve)),
+		return []doctor.Finding{{
+			Level: doctor.Unwise, What: fmt.Sprintf("the limit is %d, enough for %d clients", limit, max(0, int64(limit)-socket.FileReserve)),
 			Do: "raise the hard limit, for example with LimitNOFILE=1048576 in the systemd unit",
 		}}
 	}
-	return []node.Finding{{What: fmt.Sprintf("the limit is %d", limit)}}
+	return []doctor.Finding{{What: fmt.Sprintf("the limit is %d", limit)}}
 }
 
 // backlogFindings reads Linux's limit, which Go's listeners use. Its default, 4096, suits most nodes.
-func backlogFindings(file string) []node.Finding {
+func backlogFindings(file string) []doctor.Finding {
 	text, _ := os.ReadFile(file) // other systems have none
 	limit, err := strconv.Atoi(strings.TrimSpace(string(text)))
-	f := node.Finding{What: fmt.Sprintf("net.core.somaxconn is %d", limit)}
+	f := doctor.Finding{What: fmt.Sprintf("net.core.somaxconn is %d", limit)}
 	switch {
 	case err != nil:
 		return nil
 	case limit < 4096:
-		f.Level, f.Do = node.Unwise, "set it to 65535 and restart the node, or clients that reconnect together will be dropped"
+		f.Level, f.Do = doctor.Unwise, "set it to 65535 and restart the node, or clients that reconnect together will be dropped"
 	case limit < 65535:
 		f.Do = "for more than 10,000 clients, set it to 65535"
 	}
-	return []node.Finding{f}
+	return []doctor.Finding{f}
 }
 
 // dataFindings tries to write where the node would.
-func dataFindings(dir string) []node.Finding {
+func dataFindings(dir string) []doctor.Finding {
 	if _, err := os.Stat(dir); os.IsNotExist(err) {
 		parent := filepath.Dir(filepath.Clean(dir))
 		for _, err := os.Stat(parent); os.IsNotExist(err) && parent != filepath.Dir(parent); _, err = os.Stat(parent) {
 			parent = filepath.Dir(parent) // a node makes all that is missing
 		}
 		if err := writable(parent); err != nil {
-			return []node.Finding{{Level: node.Faulty, What: "it does not exist and cannot be created: " + err.Error(), Do: "create it, or choose another directory"}}
+			return []doctor.Finding{{Level: doctor.Faulty, What: "it does not exist and cannot be created: " + err.Error(), Do: "create it, or choose another directory"}}
 		}
-		return []node.Finding{{What: "it will be created"}}
+		return []doctor.Finding{{What: "it will be created"}}
 	}
 	if err := writable(dir); err != nil {
-		return []node.Finding{{Level: node.Faulty, What: err.Error(), Do: "make it writable by the user that runs the node, or choose another directory"}}
+		return []doctor.Finding{{Level: doctor.Faulty, What: err.Error(), Do: "make it writable by the user that runs the node, or choose another directory"}}
 	}
-	return []node.Finding{{What: "writable"}}
+	return []doctor.Finding{{What: "writable"}}
 }
 
 // databaseFindings looks at who can read a database, what lies beside it, and copies
 // of it in the same folder. A node narrows its own files when it starts.
-func databaseFindings(path string) []node.Finding {
+func databaseFindings(path string) []doctor.Finding {
 	near, err := filepath.Glob(filepath.Join(filepath.Dir(path), "*.db*"))
 	if err != nil { // the folder's name is a bad pattern
 		near = []string{path}
 	}
-	var all []node.Finding
+	var all []doctor.Finding
 	for _, file := range near {
 		info, err := os.Stat(file)
 		if err == nil && info.Mode().IsRegular() && info.Mode()&0o077 != 0 {
-			all = append(all, node.Finding{Level: node.Unwise, What: fmt.Sprintf("other local users can read %s, which contains positions", file), Do: "restrict it with chmod 600"})
+			all = append(all, doctor.Finding{Level: doctor.Unwise, What: fmt.Sprintf("other local users can read %s, which contains positions", file), Do: "restrict it with chmod 600"})
 		}
 	}
 	switch _, err := os.Stat(path); {
 	case len(all) > 0:
 		return all
 	case os.IsNotExist(err):
-		return []node.Finding{{What: path + " will be created"}}
+		return []doctor.Finding{{What: path + " will be created"}}
 	}
-	return []node.Finding{{What: path}}
+	return []doctor.Finding{{What: path}}
 }
 
 func writable(dir string) error {

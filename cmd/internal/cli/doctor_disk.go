@@ -5,24 +5,24 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/sys/disk"
-	"github.com/kith-nearby/kith/node"
 )
 
 // fullDisk is the free space in bytes below which a disk counts as full.
 const fullDisk = 1 << 20
 
 // diskFindings judges the space on the disk of an SQLite database.
-func diskFindings(s disk.Space, known bool) []node.Finding {
+func diskFindings(s disk.Space, known bool) []doctor.Finding {
 	const remedy = "free some space, or limit history with store.retention"
 	what := fmt.Sprintf("%s of %s are free", humanize.IBytes(s.Free), humanize.IBytes(s.Size))
 	switch {
 	case !known:
 		return nil
 	case s.Free < fullDisk:
-		return []node.Finding{{Level: node.Faulty, What: "its disk is full: " + what, Do: remedy}}
+		return []doctor.Finding{{Level: doctor.Faulty, What: "its disk is full: " + what, Do: remedy}}
 	case s.Low():
-		return []node.Finding{{Level: node.Unwise, What: "its disk is nearly full: " + what, Do: remedy}}
+		return []doctor.Finding{{Level: doctor.Unwise, What: "its disk is nearly full: " + what, Do: remedy}}
 	}
-	return []node.Finding{{What: what + " on its disk"}}
+	return []doctor.Finding{{What: what + " on its disk"}}
 }

@@ -15,23 +15,23 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
 func TestFindings_OfFiles(t *testing.T) {
-	require.Equal(t, node.Unwise, fileFindings(0)[0].Level)
+	require.Equal(t, doctor.Unwise, fileFindings(0)[0].Level)
 	require.Contains(t, fileFindings(1024)[0].What, "enough for 960 clients")
 	require.Contains(t, fileFindings(10)[0].What, "enough for 0 clients")
-	require.Equal(t, node.Fine, fileFindings(1 << 20)[0].Level)
+	require.Equal(t, doctor.Fine, fileFindings(1 << 20)[0].Level)
 	require.NotZero(t, openFiles())
 
 	dir := t.TempDir()
-	require.Equal(t, []node.Finding{{What: "writable"}}, dataFindings(dir))
-	require.Equal(t, []node.Finding{{What: "it will be created"}}, dataFindings(filepath.Join(dir, "new")))
-	require.Equal(t, []node.Finding{{What: "it will be created"}}, dataFindings(filepath.Join(dir, "not", "there")))
+	require.Equal(t, []doctor.Finding{{What: "writable"}}, dataFindings(dir))
+	require.Equal(t, []doctor.Finding{{What: "it will be created"}}, dataFindings(filepath.Join(dir, "new")))
+	require.Equal(t, []doctor.Finding{{What: "it will be created"}}, dataFindings(filepath.Join(dir, "not", "there")))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "file"), nil, 0o600))
-	require.Equal(t, node.Faulty, dataFindings(filepath.Join(dir, "file", "under"))[0].Level)
+	require.Equal(t, doctor.Faulty, dataFindings(filepath.Join(dir, "file", "under"))[0].Level)
 	require.NoError(t, os.Remove(filepath.Join(dir, "file")))
 	left, err := os.ReadDir(dir)
 	require.NoError(t, err)

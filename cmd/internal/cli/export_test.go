@@ -20,6 +20,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
@@ -49,7 +50,7 @@ func exportedRows(t *testing.T, url string, args ...string) []parquetRow {
 // storeHistories returns the rows that it stored. The first page ends inside a user, and
 // the second among users without fixes.
 func storeHistories(t *testing.T, cfg *config.Config, start int64) (rows []parquetRow) {
-	db, err := node.OpenDatabase(t.Context(), cfg, slog.New(slog.DiscardHandler))
+	db, err := database.Open(t.Context(), cfg, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	defer db.Close()
 	_, err = db.ImportFriends(t.Context(), func(yield func(store.Pair, error) bool) {

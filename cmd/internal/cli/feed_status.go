@@ -13,7 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/feed/discovery"
 	"github.com/kith-nearby/kith/internal/feed/ring"
-	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/redisbridge"
 )
@@ -66,7 +66,7 @@ func (cmd *ringStatusCommand) Run(c *console) error {
 			fmt.Fprintln(w)
 		}
 		fmt.Fprintf(w, "%s\t%s\n", f.Level, f)
-		if f.Level >= node.Faulty {
+		if f.Level >= doctor.Faulty {
 			err = errors.New("the feed has problems; see above")
 		}
 	}
@@ -74,16 +74,16 @@ func (cmd *ringStatusCommand) Run(c *console) error {
 }
 
 // feedFindings is the feed's part of kith doctor.
-func feedFindings(ctx context.Context, cfg *config.Config) []node.Finding {
+func feedFindings(ctx context.Context, cfg *config.Config) []doctor.Finding {
 	if !cfg.Feed.Enabled() {
 		return nil
 	}
 	redisbridge.SilenceClient()
 	status, err := readFeedStatus(ctx, cfg)
 	if err != nil {
-		return []node.Finding{{Level: node.Faulty, What: err.Error()}}
+		return []doctor.Finding{{Level: doctor.Faulty, What: err.Error()}}
 	}
-	return append([]node.Finding{{What: status.summary()}}, status.problems()...)
+	return append([]doctor.Finding{{What: status.summary()}}, status.problems()...)
 }
 
 // feedStatus is the ring as this machine and the nodes see it. Revision 0 is a fixed ring.
@@ -126,23 +126,23 @@ func (f *feedStatus) summary() string {
 	return fmt.Sprintf("ring in etcd, revision %d: %s, %s, %s", f.Revision, slots, plural(len(f.Ring.Standbys), "standby"), plural(len(f.reports), "node"))
 }
 
-func (f *feedStatus) problems() (all []node.Finding) {
-	add := func(level node.Grade, do, what string, args ...any) {
-		all = append(all, node.Finding{Level: level, What: fmt.Sprintf(what, args...), Do: do})
+func (f *feedStatus) problems() (all []doctor.Finding) {
+	add := func(level doctor.Grade, do, what string, args ...any) {
+		all = append(all, doctor.Finding{Level: level, What: fmt.Sprintf(what, args...), Do: do})
 	}
 	if f.Problem != nil {
-		add(node.Faulty, "correct it, or overwrite it with any kith feed ring change", "%v", f.Problem)
+		add(doctor.Faulty, "correct it, or overwrite it with any kith feed ring change", "%v", f.Problem)
 	}
 	if len(f.Ring.Next) > 0 {
-		add(node.Unwise, "if the command was interrupted, run it again", "a change is in progress")
+		add(doctor.Unwise, "if the command was interrupted, run it again", "a change is in progress")
 	}
 	if f.Revision != 0 && len(f.Ring.Standbys) == 0 {
-		add(node.Unwise, "add one with kith feed ring add --standby", "there is no standby to replace a failed server")
+		add(doctor.Unwise, "add one with kith feed ring add --standby", "there is no standby to replace a failed server")
 	}
 	for _, s := range f.servers {
-		level := node.Faulty
+		level := doctor.Faulty
 		if s.slot == "" {
-			level = node.Unwise
+			level = doctor.Unwise
 		}
 		if s.err != nil {
 			add(level, "check the server, its password and its ACL", "cannot publish to %s (%s): %v", s.url, s.role(), s.err)

@@ -13,9 +13,9 @@ import (
 
 	"github.com/kith-nearby/kith/cmd/internal/table"
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -158,7 +158,7 @@ func (cmd *importFriendsCommand) check(c *console, in io.Reader, size int64) (ch
 func openForImport(ctx context.Context, c *console, cfg *config.Config) (store.Database, error) {
 	name := "PostgreSQL at store.url"
 	if !cfg.Store.Postgres() {
-		name = node.DatabaseFile(cfg)
+		name = database.File(cfg)
 		if _, err := os.Stat(name); err != nil {
 			name += " (new)"
 		}

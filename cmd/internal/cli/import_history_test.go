@@ -20,6 +20,7 @@ import (
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/node"
@@ -47,7 +48,7 @@ func withNode(t *testing.T, cfg config.Config, do func(api *simSetup)) {
 
 // storeReports stores four fixes for ann as her devices would have reported them.
 func storeReports(t *testing.T, cfg *config.Config, start presence.Millis) {
-	db, err := node.OpenDatabase(t.Context(), cfg, slog.New(slog.DiscardHandler))
+	db, err := database.Open(t.Context(), cfg, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	defer db.Close()
 	ann, _, err := db.Ensure(t.Context(), "ann", start)
@@ -181,7 +182,7 @@ func (s shortPages) Query(ctx context.Context, q store.HistoryQuery) (store.Hist
 
 func TestHistoryAppenderCountsEachRowOnceInAnyOrder(t *testing.T) {
 	cfg := nodetest.Config(t)
-	db, err := node.OpenDatabase(t.Context(), &cfg, slog.New(slog.DiscardHandler))
+	db, err := database.Open(t.Context(), &cfg, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	defer db.Close()
 	ann, _, err := db.Ensure(t.Context(), "ann", 1)

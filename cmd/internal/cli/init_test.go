@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/testkit/maptest"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -34,7 +34,7 @@ func TestInit_TilesFromAFile(t *testing.T) {
 	require.NoError(t, os.WriteFile("cut.pmtiles", maptest.Archive(maptest.Metadata)[:200], 0o600))
 	_, err = initWith("cut.pmtiles")
 	require.ErrorContains(t, err, "is cut off")
-	require.Equal(t, node.Faulty, mapFindings(config.UI{Enabled: true, MapFile: "cut.pmtiles"})[0].Level)
+	require.Equal(t, doctor.Faulty, mapFindings(config.UI{Enabled: true, MapFile: "cut.pmtiles"})[0].Level)
 	require.NoError(t, os.Chmod(archive, 0o600))
 	_, err = (&initCommand{Tiles: archive}).mapFile(true)
 	require.ErrorContains(t, err, "the service cannot read")
@@ -45,5 +45,5 @@ func TestInit_TilesFromAFile(t *testing.T) {
 	cfg, _, err := config.Load(config.Sources{File: filepath.Join(dir, "kith.yaml")})
 	require.NoError(t, err)
 	require.Equal(t, config.UI{Enabled: true, MapFile: archive}, cfg.UI)
-	require.Equal(t, node.Fine, mapFindings(cfg.UI)[0].Level)
+	require.Equal(t, doctor.Fine, mapFindings(cfg.UI)[0].Level)
 }

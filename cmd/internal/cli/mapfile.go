@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/kith-nearby/kith/internal/mapfile"
-	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -42,13 +42,13 @@ func hiddenFromService(path string) bool {
 		slices.ContainsFunc([]string{"/home", "/root", "/tmp", "/var/tmp"}, func(dir string) bool { return strings.HasPrefix(path, dir+"/") })
 }
 
-func mapFindings(ui config.UI) []node.Finding {
+func mapFindings(ui config.UI) []doctor.Finding {
 	if !ui.Enabled || ui.MapFile == "" {
 		return nil
 	}
 	if _, err := mapfile.Check(ui.MapFile); err != nil {
 		what, remedy, _ := strings.Cut(err.Error(), "; ")
-		return []node.Finding{{Level: node.Faulty, What: what, Do: remedy}}
+		return []doctor.Finding{{Level: doctor.Faulty, What: what, Do: remedy}}
 	}
-	return []node.Finding{{What: ui.MapFile + " is a Protomaps basemap"}}
+	return []doctor.Finding{{What: ui.MapFile + " is a Protomaps basemap"}}
 }

@@ -8,10 +8,11 @@ import (
 	"io"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/node/database"
+	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -85,15 +86,15 @@ func describeSchema(s store.SchemaStatus) string {
 }
 
 // sqliteVersionFindings reports existing tables whose version is not that of this program.
-func sqliteVersionFindings(ctx context.Context, file string) []node.Finding {
+func sqliteVersionFindings(ctx context.Context, file string) []doctor.Finding {
 	s, err := sqlite.Inspect(ctx, file)
 	if err := cmp.Or(err, s.Refusal); err != nil {
-		return []node.Finding{{Level: node.Fatal, What: err.Error()}}
+		return []doctor.Finding{{Level: doctor.Fatal, What: err.Error()}}
 	}
 	if s.Version == 0 || s.Version == s.Newest {
 		return nil
 	}
-	return []node.Finding{{What: describeSchema(s)}}
+	return []doctor.Finding{{What: describeSchema(s)}}
 }
 
 func migrateDatabase(ctx context.Context, c *console, cfg *config.Config, pending bool) error {
@@ -104,7 +105,7 @@ func migrateDatabase(ctx context.Context, c *console, cfg *config.Config, pendin
 	case cfg.Store.Postgres(): // even without migrations, an index may be unfinished
 		db, err = postgres.Open(ctx, cfg.Store.URL, postgres.Options{Logger: log, Wait: true, History: postgres.HistoryOptions{URL: cfg.History.URL}})
 	case pending:
-		db, err = node.OpenStore(ctx, cfg, log)
+		db, err = database.OpenSQLite(ctx, cfg, log)
 	default:
 		return nil
 	}
@@ -127,7 +128,7 @@ func (d inspected) pending() bool {
 
 func inspectDatabase(ctx context.Context, cfg *config.Config) (inspected, error) {
 	if !cfg.Store.Postgres() {
-		file := node.DatabaseFile(cfg)
+		file := database.File(cfg)
 		status, err := sqlite.Inspect(ctx, file)
 		return inspected{name: file, schemas: []store.SchemaStatus{status}}, err
 	}
@@ -173,5 +174,5 @@ func openDatabase(ctx context.Context, cfg *config.Config, purpose access) (stor
 	if err := checkAccess(ctx, cfg, purpose); err != nil {
 		return nil, err
 	}
-	return node.OpenDatabase(ctx, cfg, quietLogger())
+	return database.Open(ctx, cfg, quietLogger())
 }

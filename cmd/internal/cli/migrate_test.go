@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/migration"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/s3test"
@@ -52,7 +53,7 @@ func TestO2_RefusedNodeAndReadersLeaveSQLiteAsItIs(t *testing.T) {
 	servers.Integration(t)
 	t.Parallel()
 	cfg := nodetest.Config(t)
-	require.NoError(t, os.WriteFile(node.DatabaseFile(&cfg), releasedData(t, "sqlite-21.db"), 0o600))
+	require.NoError(t, os.WriteFile(database.File(&cfg), releasedData(t, "sqlite-21.db"), 0o600))
 	kith := commandWith(t, "KITH_NODE_DATA="+cfg.Node.Data, "KITH_AUTH_HS256_SECRET="+nodetest.Secret)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -61,11 +62,11 @@ func TestO2_RefusedNodeAndReadersLeaveSQLiteAsItIs(t *testing.T) {
 	_, err = node.Open(t.Context(), cfg, node.Options{Log: quietLogger()})
 	require.ErrorContains(t, err, "node.listen")
 	kith(exitOK, "verified", "backup", cfg.Node.Data+"/backup")
-	require.Contains(t, fmt.Sprint(sqliteVersionFindings(t.Context(), node.DatabaseFile(&cfg))), "schema 21,")
+	require.Contains(t, fmt.Sprint(sqliteVersionFindings(t.Context(), database.File(&cfg))), "schema 21,")
 	kith(exitOK, `schema 21, \d+ migrations pending.*\n  00022_offers\n`, "migrate", "--dry-run")
 
 	kith(exitOK, `(?s)running a migration.*00024_friend_lists.*up to date`, "migrate")
-	status, err := sqlite.Inspect(t.Context(), node.DatabaseFile(&cfg))
+	status, err := sqlite.Inspect(t.Context(), database.File(&cfg))
 	require.NoError(t, err)
 	require.Empty(t, status.Pending)
 }

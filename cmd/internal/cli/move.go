@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/migration"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -42,7 +42,7 @@ func (cmd *moveCommand) Run(c *console) error {
 	if !strings.HasPrefix(cfg.Store.URL, "sqlite:") {
 		return usageError{errors.New("store.url must name the SQLite database to copy: add --set store.url=sqlite:kith.db")}
 	}
-	file := node.DatabaseFile(&cfg)
+	file := database.File(&cfg)
 	if _, err := os.Stat(file); err != nil {
 		return fmt.Errorf("no database to move: %w; check --config, node.data and store.url", err)
 	}

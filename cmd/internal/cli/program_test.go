@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 func TestProgram_TextsNameIt(t *testing.T) {
@@ -74,6 +74,6 @@ func TestProgram_StartedCannotHoldUpTheExit(t *testing.T) {
 		})
 		w.cancel()
 		w.wait()
-		require.Equal(t, node.ForcedExit, time.Since(began))
+		require.Equal(t, task.ForcedExit, time.Since(began))
 	})
 }

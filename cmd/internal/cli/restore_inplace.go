@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/store/postgres"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -53,7 +53,7 @@ type restoredStore interface {
 
 func openRestored(ctx context.Context, cfg *config.Config) (restoredStore, error) {
 	if !cfg.Store.Postgres() {
-		return node.OpenStore(ctx, cfg, quietLogger())
+		return database.OpenSQLite(ctx, cfg, quietLogger())
 	}
 	// The statements change whole tables, which takes longer than a node's calls may.
 	return postgres.Open(ctx, cfg.Store.URL, postgres.Options{Timeout: time.Hour, History: postgres.HistoryOptions{URL: cfg.History.URL}})

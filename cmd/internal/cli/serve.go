@@ -13,8 +13,10 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/sys/cgroup"
 	"github.com/kith-nearby/kith/internal/sys/hugepage"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 )
@@ -64,7 +66,7 @@ func singleNode(cfg *config.Config) string {
 	if cfg.Store.Postgres() {
 		return "single node; data in PostgreSQL"
 	}
-	return "single node; data in " + node.DatabaseFile(cfg)
+	return "single node; data in " + database.File(cfg)
 }
 
 // limitMemory makes the garbage collector heed the memory limit of the cgroup.
@@ -141,7 +143,7 @@ func runUntil[S running](log *slog.Logger, within time.Duration, open func(conte
 	cancel()
 	select {
 	case <-closed:
-	case <-time.After(node.ForcedExit):
+	case <-time.After(task.ForcedExit):
 	}
 	return errors.Join(failed, err)
 }
@@ -172,7 +174,7 @@ func startWorker[S running](n S, work func(context.Context, S) error) *worker {
 func (w *worker) wait() {
 	select {
 	case <-w.done:
-	case <-time.After(node.ForcedExit):
+	case <-time.After(task.ForcedExit):
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node"
@@ -131,7 +132,7 @@ func (d *devNodes) open(ctx context.Context, as *devNode) error {
 	cfg := d.cfg
 	cfg.Node.Name, cfg.Node.Admin = as.name, as.admin
 	opt := d.opt
-	opt.Common, opt.Cluster = d.common, &node.Cluster{Secret: d.secret}
+	opt.Common, opt.Cluster = d.common, &membership.Override{Secret: d.secret}
 	n, err := node.Open(ctx, cfg, opt)
 	if err != nil {
 		return fmt.Errorf("node %s: %w", as.name, err)

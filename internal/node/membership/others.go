@@ -37,11 +37,11 @@ import (
 	"github.com/kith-nearby/kith/node/config"
 )
 
-// Override replaces the cluster.* keys; see node.Cluster.
+// Override replaces the cluster.* keys, so that the nodes of one process can meet and share SQLite.
 type Override struct {
-	Secret       []byte
-	Gossip, Link string
-	Probe        time.Duration
+	Secret       []byte        // the same at all nodes, at least cluster.MinSecret bytes
+	Gossip, Link string        // IP:PORT to listen at; "" = a free port of loopback
+	Probe        time.Duration // how often gossip checks another node; 0 = 1s
 }
 
 // Ports is what the membership needs from the rest of the node.

@@ -13,6 +13,9 @@ import (
 	"github.com/kith-nearby/kith/web"
 )
 
+// PersonasPath is where the map page of kith dev asks for its people to try.
+const PersonasPath = "/dev/personas.json"
+
 // Site is the pages of one node. Its zero value has no street map.
 type Site struct{ streets *mapfile.Server }
 

@@ -227,7 +227,7 @@ var Folders = []Folder{
 		Path: "internal/sim", Job: "a simulated population, and an oracle that checks what it is shown",
 		May: []string{"sdk/go/kith", "presence", "geo"},
 	},
-	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/sys/cgroup"}, everything...), Test: []string{"node/nodetest"}},
+	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/sys/cgroup", "internal/node/database", "internal/node/doctor", "internal/node/membership"}, everything...), Test: []string{"node/nodetest", "internal/node/pages"}},
 	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"bench/...", "cmd/command", "internal/work/backoff", "internal/domain/rest", "internal/testkit/port", "internal/testkit/servers", "internal/testkit/worldtest"}, everything...)},
 	{Path: "internal/testkit/arch", Job: "this"},
 	{Path: "internal/node/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"internal/registry/registrytest", "internal/testkit/worldtest"}, services...)},
@@ -265,7 +265,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/testkit/servers", "internal/testkit/binary"}},
 	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},
 	{Path: "internal/testkit/containers", Job: "runs the manual's commands for the image and Compose", Test: []string{"internal/testkit/servers"}},
-	{Path: "internal/testkit/compat", Job: "checks that documented programs keep working, and that the data of past releases opens whole", Test: []string{"actors", "actors/host", "internal/gateway/edge", "node", "node/nodetest", "node/config", "presence", "internal/store/postgres", "internal/model"}},
+	{Path: "internal/testkit/compat", Job: "checks that documented programs keep working, and that the data of past releases opens whole", Test: []string{"actors", "actors/host", "internal/gateway/edge", "node", "node/nodetest", "node/config", "presence", "internal/store/postgres", "internal/model", "internal/node/database"}},
 	{Path: "internal/testkit/localcluster/zonenode", Job: "a node with durable actors that count and hold", May: []string{"actors", "actors/host", "cmd/command", "node", "presence"}},
 	{Path: "internal/testkit/localcluster/tripnode", Job: "a node with room actors that record what they do", May: []string{"actors", "actors/host", "cmd/command", "node", "presence"}},
 	{

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/model"
+	stores "github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
@@ -63,7 +64,7 @@ func TestMigrationKeepsEveryRow(t *testing.T) {
 
 			cfg := config.Default()
 			cfg.Store.URL = db.url
-			store, err := node.OpenDatabase(t.Context(), &cfg, slog.New(slog.DiscardHandler))
+			store, err := stores.Open(t.Context(), &cfg, slog.New(slog.DiscardHandler))
 			require.NoError(t, err)
 			require.NoError(t, store.Close())
 
