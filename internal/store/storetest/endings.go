@@ -45,6 +45,21 @@ func operatorPaths(t *testing.T, db store.Database) map[string]func(ctx context.
 	}
 }
 
+func testHideInAGap(t *testing.T, s *fixture, db store.Database) {
+	for path, befriend := range operatorPaths(t, db) {
+		for _, mode := range []presence.Mode{presence.Area, presence.None} {
+			a, b := s.user(t), s.user(t)
+			s.do(t, store.Befriend, a.ID, b.ID)
+			s.do(t, store.Separate, a.ID, b.ID)
+			_, err := db.SetShare(t.Context(), a.ID, b.ID, mode, 0, nil)
+			require.ErrorIs(t, err, store.ErrNotFound)
+			require.False(t, befriend(t.Context(), a, b))
+			_, all := s.friends(t, a.ID)
+			require.Equal(t, mode, all[0].Mine.Mode, path)
+		}
+	}
+}
+
 func testRemovalsOfUsersLast(t *testing.T, s *fixture, db store.Database) {
 	ctx := t.Context()
 	histories := map[string]struct {

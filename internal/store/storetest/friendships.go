@@ -195,7 +195,7 @@ func testRevOverEnd(t *testing.T, s *fixture) {
 func testSetShare(t *testing.T, s *fixture) {
 	ctx := context.Background()
 	a, b := s.user(t), s.user(t)
-	_, err := s.SetShare(ctx, a.ID, b.ID, presence.Area, 0, nil)
+	_, err := s.SetShare(ctx, a.ID, b.ID, presence.Area, now+10, nil)
 	require.ErrorIs(t, err, store.ErrNotFound)
 	first := s.do(t, store.Befriend, a.ID, b.ID).A
 	area, err := s.SetShare(ctx, a.ID, b.ID, presence.Area, 0, nil)
@@ -442,6 +442,7 @@ func (r *modelRun) setShare(t *rapid.T) {
 	f, err := r.SetShare(context.Background(), w.from, w.to, mode, until, nil)
 	if !ok {
 		require.ErrorIs(t, err, store.ErrNotFound)
+		r.reference.restrictInGap(w, mode, until)
 		return
 	}
 	require.NoError(t, err)

@@ -75,6 +75,9 @@ func (m *reference) do(op store.Op, w way) (what store.Outcome, err error) {
 		}
 		m.unask(w.back())
 	case store.Remove:
+		if !friends && !asked { // a list may have dropped the friend
+			m.removed[w], m.removed[w.back()] = true, true
+		}
 		what.Ended = friends
 		m.end(w)
 		m.unask(w)
@@ -161,4 +164,18 @@ func (m *reference) requests(id presence.UserID) (askers []presence.PublicID) {
 		}
 	}
 	return askers
+}
+
+// restrictInGap is SetShare for two who are not friends.
+func (m *reference) restrictInGap(w way, mode presence.Mode, until presence.Millis) {
+	lasting := mode != presence.Exact && until == 0
+	_, a := m.users[w.from]
+	_, b := m.users[w.to]
+	bothExist := a && b && w.from != w.to
+	if !lasting || !bothExist || m.blocked[w.back()] {
+		return
+	}
+	if m.kept[w] == (model.Share{}) || mode == presence.None {
+		m.kept[w] = model.Share{Mode: mode}
+	}
 }

@@ -44,21 +44,28 @@ func (db *DB) Friend(ctx context.Context, id, friend presence.UserID) (f model.F
 // SetShare implements store.Friendships.
 func (db *DB) SetShare(ctx context.Context, id, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (model.Friendship, error) {
 	ctx, update := chooseShare(ctx, id, friend, mode, until, then)
-	f, _, err := db.updateShare(ctx, id, friend, update)
+	var inGap presence.Mode
+	if until == 0 {
+		inGap = mode
+	}
+	f, _, err := db.updateShare(ctx, id, friend, update, inGap)
 	return f, err
 }
 
 // ExpireShare implements store.ShareExpiry.
 func (db *DB) ExpireShare(ctx context.Context, id, friend presence.UserID, now presence.Millis) (model.Friendship, bool, error) {
-	return db.updateShare(ctx, id, friend, expireAt(now))
+	return db.updateShare(ctx, id, friend, expireAt(now), presence.Exact)
 }
 
-func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, update shareUpdate) (f model.Friendship, changed bool, err error) {
+// updateShare fails with store.ErrNotFound if the two are not friends, after it has passed inGap to restrictInGap.
+func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, update shareUpdate, inGap presence.Mode) (f model.Friendship, changed bool, err error) {
 	read := Statement{selectFriendship, []any{int64(id), int64(friend)}, friendshipFields(&f)}
 	var is newShare
 	err = db.submit(ctx, &member{scope: ofUsers(id, friend), reads: []Statement{read}, do: func(ctx context.Context, tx *loggedTx) (err error) {
 		if f.Friend == 0 {
-			return store.ErrNotFound
+			tx.restrictInGap(id, friend, inGap)
+			is.refusal = store.ErrNotFound
+			return nil
 		}
 		is, err = update(ctx, tx, f.Mine)
 		is.record(tx, id, friend)
@@ -103,6 +110,19 @@ func (l *loggedTx) keep(user, friend presence.UserID, s model.Share) {
 	if s.Mode != presence.Exact || s.Until != 0 {
 		l.kept.add(int64(user), int64(friend), int(s.Mode), int64(s.Until), int(s.Then))
 	}
+}
+
+// restrictInGap keeps a lasting restriction towards somebody who is not a friend. A stale list may have
+// dropped the friend a moment ago, and the next would restore the friendship with an exact share.
+// Any id can be named, so it has a limit. A user who blocks this one does not exist for it (S5).
+func (l *loggedTx) restrictInGap(user, other presence.UserID, mode presence.Mode) {
+	if mode == presence.Exact || user == other {
+		return
+	}
+	l.later(`INSERT INTO kept (user, friend, mode, until, then_mode)
+		SELECT a.id, b.id, CAST(?3 AS BIGINT), 0, 0 FROM user a CROSS JOIN user b WHERE a.id = ?1 AND b.id = ?2
+			AND NOT EXISTS (SELECT 1 FROM blocked WHERE user = ?2 AND other = ?1) AND (SELECT count(*) FROM kept WHERE user = ?1) < `+maxFriends+`
+		ON CONFLICT (user, friend) DO UPDATE SET mode = excluded.mode, until = 0, then_mode = 0 WHERE excluded.mode = 2`, int64(user), int64(other), int(mode))
 }
 
 // queueRows writes the rows of a wave. PostgreSQL prepares the tables' constraints anew for each
