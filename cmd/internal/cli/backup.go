@@ -165,6 +165,7 @@ func (cmd *restoreCommand) printReport(c *console, database string, r sqlite.Res
 	case r.Gap == nil:
 		fmt.Fprintln(c.out, "no restrictions since the backup; nothing to reapply")
 	}
+	fmt.Fprintln(c.out, "users, friendships, places and positions that were added after the backup are not restored")
 	printEnded(c, ended)
 	if r.Gap != nil {
 		warnOfGap(c, r.Gap, ended, "If you have a readable copy of the latest database, put it at "+database+" and restore again.")

@@ -39,6 +39,8 @@ type RestoreReport struct {
 	Applied []Restriction
 	// Gap says why some restrictions made since the backup may be missing; nil if none is.
 	Gap error
+
+	complete bool // a source has known the backup, and does not stem from a restore with a Gap
 }
 
 // Restriction is how often one kind of restriction was applied to a backup.
@@ -124,6 +126,9 @@ func amend(ctx context.Context, partial, database string, o RestoreOptions) (rep
 		ended.Calling = slices.Compact(slices.Sorted(slices.Values(append(ended.Calling, compared.Calling...))))
 		ended.Keyless = compared.Keyless
 		ending.Publish(ctx, ended)
+		if report.Gap == nil && !report.complete { // that restore has already ended the unverified access
+			report.Gap = errors.New("the replaced database comes from an earlier restore that had nothing to compare with")
+		}
 		if report.Gap == nil {
 			report.Gap = unknownRestrictions(ctx, report.Sources)
 		}
@@ -202,6 +207,9 @@ func compareAll(ctx context.Context, pool *sql.DB, partial, database string, bac
 		}
 		if i == 0 || gap == nil && errors.Is(report.Gap, errDiverged) {
 			report.Gap = gap
+		}
+		if _, inheritsGap := known[unverified]; gap == nil && !inheritsGap {
+			report.complete = true
 		}
 		if known != nil && (i == 0 || gap == nil) {
 			// Applying restrictions creates users and raises revisions, which no source has known.

@@ -53,6 +53,18 @@ func TestRestore_LetsARetryStartTheSOSThatItEnds(t *testing.T) {
 	require.NotEmpty(t, s.list("SELECT user FROM sos"))
 }
 
+func TestRestore_WarnsAgainWhenItIsRepeatedAfterALoss(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "ann")
+	backup := s.backup()
+	s.ok(s.Close())
+	s.ok(os.Remove(s.file))
+	for range 2 {
+		require.Error(t, s.restore(backup).Gap)
+	}
+	require.NoError(t, s.restore(s.backup()).Gap, "a later backup lacks nothing that the database has had")
+}
+
 func TestRestore_NamesThoseWhoLoseAKey(t *testing.T) {
 	t.Parallel()
 	s, ended := newSite(t, "earlier", "later"), new(ending.Report)
