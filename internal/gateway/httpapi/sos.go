@@ -6,6 +6,7 @@ import (
 	"encoding/json/v2"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -103,10 +104,23 @@ func (p *publicAPI) setSOS(ctx context.Context, in *struct{ Body *SOSChangeBody 
 		return nil, p.fail(err)
 	}
 	body := SOSBody{On: on, Friends: friends}
-	if reachable >= 0 {
+	if change.Key != "" { // a repeat has changed nothing, and a later choice may have
+		body.On = p.sosIsOn(ctx, on)
+	}
+	if body.On && reachable >= 0 {
 		body.Reachable = &reachable
 	}
 	return &struct{ Body SOSBody }{body}, nil
+}
+
+// sosIsOn reports whether the caller's SOS is on. The call has succeeded, so after an error it returns chosen.
+func (p *publicAPI) sosIsOn(ctx context.Context, chosen bool) bool {
+	who := callerOf(ctx)
+	active, err := p.ports.SOS.ActiveSOS(ctx, who.id)
+	if err != nil {
+		return chosen
+	}
+	return slices.ContainsFunc(active, func(a model.Alert) bool { return a.User == who.public })
 }
 
 func optionalDevice(name string) (model.DeviceID, error) {
