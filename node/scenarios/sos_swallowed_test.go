@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/node/nodetest"
 )
 
 func TestSOS_OfAUserWhoHidesFromEveryoneAlertsFriendsWithoutAPosition(t *testing.T) {
@@ -239,5 +241,49 @@ func TestSOS_DoesNotDateAPointFromAHideAsCurrent(t *testing.T) {
 		calls := e.calls(e.ben)
 		require.EqualValues(e.t, hidden.Unix(), calls[len(calls)-1].TS/1000)
 		require.False(e.t, e.ben.saw("ann", 300), "only the SOS may show the point")
+	})
+}
+
+func TestSOS_ReturnsToAFriendWhoWasDroppedForAMoment(t *testing.T) {
+	t.Parallel()
+	for name, calls := range map[string][2]func(*caller){
+		"by a stale list": {
+			func(backend *caller) { backend.ok(http.MethodPut, "/v1/users/ann/friends", msg{"friends": []string{}}) },
+			func(backend *caller) {
+				backend.ok(http.MethodPut, "/v1/users/ann/friends", msg{"friends": []string{"ben", "cy"}})
+			},
+		},
+		"as a pair": {
+			func(backend *caller) { backend.ok(http.MethodDelete, "/v1/users/ann/friends/ben", nil) },
+			func(backend *caller) { backend.ok(http.MethodPut, "/v1/users/ann/friends/ben", nil) },
+		},
+	} {
+		inEmergency(t, name, func(e *emergency) {
+			e.post("phone", e.fix(0))
+			e.pressOverHTTP("phone")
+			e.wait(time.Minute)
+			backend := e.holder(nodetest.Key, 0)
+			calls[0](backend)
+			e.wait(time.Second)
+			before := len(e.calls(e.ben))
+			calls[1](backend)
+			e.wait(time.Second)
+			require.Len(e.t, e.calls(e.ben), before+1, "clients drop the SOS of a friend who is removed")
+		})
+	}
+}
+
+func TestSOS_AnswersARepeatWithItsPresentState(t *testing.T) {
+	t.Parallel()
+	inEmergency(t, "over HTTP", func(e *emergency) {
+		isOnAfter := func(on bool, key string) bool {
+			e.wait(time.Second)
+			return decodeAs[struct{ On bool }](e.t, e.ask("ann", http.MethodPost, "/v1/me/sos", msg{"on": on, "key": key})).On
+		}
+		require.True(e.t, isOnAfter(true, "first"))
+		require.False(e.t, isOnAfter(false, "end"))
+		require.False(e.t, isOnAfter(true, "first"))
+		require.True(e.t, isOnAfter(true, "second"))
+		require.True(e.t, isOnAfter(false, "end"))
 	})
 }
