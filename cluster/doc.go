@@ -3,6 +3,8 @@
 // Streams carries batches of bytes to those numbers, and knows nothing of
 // what is in them.
 //
+// It is a part of the server. Applications must not import it, because any release may change it.
+//
 // Members (tests say TestM1_…):
 //
 //	M1  An instance has one number, from 1, for as long as it is remembered: Forget

@@ -1,9 +1,3 @@
-// Package feed subscribes to Kith's location feed. A Subscriber follows users, or the
-// strangers around a place, and keeps following them when the ring of Redis servers changes
-// or a connection breaks.
-//
-// Delivery is at most once, and there is no history: a subscription starts with the next
-// position that is published. docs/feed.md describes the feed and its privacy rules.
 package feed
 
 import (

@@ -2,6 +2,13 @@
 // and the metre grid behind `area` sharing. It is pure: no clock, no I/O, no
 // state, and it imports nothing of Kith.
 //
+//	vaduz, err := geo.FromDegrees(47.141, 9.521)
+//	if err != nil {
+//		log.Fatal(err)
+//	}
+//	schaan := geo.Point{Lat: 471_650_000, Lng: 95_090_000}
+//	fmt.Printf("%.1f km from %v\n", geo.Distance(vaduz, schaan)/1000, vaduz)
+//
 // The Earth is defined as a sphere of radius [EarthRadius]; WGS84 ellipsoidal
 // distance differs by up to 45 m at 8 km, and no rule of Kith depends on that.
 //

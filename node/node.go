@@ -1,4 +1,3 @@
-// Package node puts the parts of a Kith node together: Open starts one, Close ends it.
 package node
 
 import (

@@ -2,8 +2,11 @@
 // users and rooms, and positions.
 //
 //	user, err := presence.ParsePublicID("alice")
-//	p := &presence.Position{User: user, At: at, Precision: presence.Exact}
-//	fmt.Println(p.AsArea()) // position(user=alice live area)
+//	if err != nil {
+//		log.Fatal(err)
+//	}
+//	p := &presence.Position{User: user, At: geo.Point{Lat: 471_410_000, Lng: 95_210_000}}
+//	fmt.Println(p.AsArea())
 //
 // A room actor receives them in an actors.RoomEvent. A position is a secret, so no type here prints its coordinates.
 package presence

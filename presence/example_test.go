@@ -11,13 +11,9 @@ import (
 func Example() {
 	user, err := presence.ParsePublicID("alice")
 	if err != nil {
-		log.Panic(err)
+		log.Fatal(err)
 	}
-	at, err := geo.FromDegrees(47.141, 9.521)
-	if err != nil {
-		log.Panic(err)
-	}
-	p := &presence.Position{User: user, At: at, Precision: presence.Exact}
+	p := &presence.Position{User: user, At: geo.Point{Lat: 471_410_000, Lng: 95_210_000}}
 	fmt.Println(p.AsArea())
 	// Output: position(user=alice live area)
 }

@@ -2,6 +2,8 @@
 // speaks to it: the location cache, the registry of instances, the lease of the
 // reaper, and the rows of rooms. Keys stand in keys.go, scripts in lua/.
 //
+// It is a part of the server. Applications must not import it, because any release may change it.
+//
 // Bridge carries out the commands of package registry. Its invariants:
 //
 //	RB1  each script changes what it changes in one step, by Redis TIME; no

@@ -1,12 +1,3 @@
-// Package actorstest runs many Cores in one test, from one seed: a World. It
-// delivers what they send with delay, out of order, twice or not at all.
-// Time is virtual. Everything that
-// happens follows from the seed, so a failing seed can be run again. Actors may
-// have clocks of their own, stand still for a while, and die together, as those
-// of one process do.
-//
-// An application registers its kinds with World.Add, and drives them with World.Request, Move and
-// Kill. Their timers, requests, children and saves run through the same code as on a node.
 package actorstest
 
 import (

@@ -2,6 +2,8 @@
 // is there (State), and the actor of one node that knows the cells for all users of the
 // node (Mirror).
 //
+// It is a part of the server. Applications must not import it, because any release may change it.
+//
 // How it works. Users who want to meet strangers say at each tick in which privacy
 // cell they are. A geohash cell keeps them by these, and shows them as they
 // were when the tick had been collected: a Crowd for each, which is never changed. The

@@ -1,7 +1,19 @@
-// Package host runs Cores on protoactor. It is the only package that
-// imports it.
+// Package host runs Cores. A node has a host, and a program can also open one by itself:
+//
+//	h, err := host.Open(host.Default(), host.Ports{}, []host.Spec{{
+//		Kind: actors.FirstAppKind,
+//		New:  func(uint64, time.Time) actors.Core { return new(counter) },
+//	}}, nil, nil)
+//	if err != nil {
+//		log.Fatal(err)
+//	}
+//	visits := actors.Address{Kind: actors.FirstAppKind, ID: 1}
+//	h.Start(visits, &actors.Begin{})
+//	fmt.Println(h.Ask(ctx, visits, func(actors.Ask) actors.Message { return next{} }))
+//	fmt.Println(h.Close(ctx))
 //
 // Each kind of actor is registered with a Spec; docs/actors.md is the overview.
+// This is the only package that imports protoactor.
 //
 // Sharded kinds run as processes do on the BEAM's schedulers: a shard is
 // one protoactor actor that owns some of a kind's Cores for life. Its mailbox

@@ -2,6 +2,8 @@
 // beats, pauses, comes back and leaves. State is its Core; its address is
 // protocol.Self.
 //
+// It is a part of the server. Applications must not import it, because any release may change it.
+//
 // How it works. One command to Redis is under way at a time, and what comes of it
 // decides the phase (registry.Phase), which the rest of the node and the reaper
 // are told as a Standing:

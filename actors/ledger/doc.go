@@ -1,6 +1,8 @@
 // Package ledger is the actor that keeps in Redis which rooms this instance serves and who
 // is in them. State is its Core; there is one a node, and none without a Redis.
 //
+// It is a part of the server. Applications must not import it, because any release may change it.
+//
 // How it works. Each room says again and again who is in it (protocol.Roll). The ledger
 // compares that with what it has written, and asks Redis for one change after the other,
 // so no two of them can come in the wrong order. Pins and releases precede peer writes.

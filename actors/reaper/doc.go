@@ -2,6 +2,8 @@
 // node has one, and all of them watch; only the one that holds the lease acts.
 // State is its Core.
 //
+// It is a part of the server. Applications must not import it, because any release may change it.
+//
 // How it works. Once a heartbeat a cycle runs: read all heartbeats (List), what
 // gossip shows (Look), say so to the others (Publish), take or keep the lease,
 // read what the others see (Votes), and find for each instance the rule of the

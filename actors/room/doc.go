@@ -1,6 +1,8 @@
 // Package room is the actor of one room: who is there, where they were last, and what
 // they write. State is its Core.
 //
+// It is a part of the server. Applications must not import it, because any release may change it.
+//
 // How it works. A room never talks to clients: each peer's user actor speaks for the user
 // (Enter, Placed, Say, Signal, Part), and passes on what the room tells (News). What the
 // room is (name, owner, members, pins, end) stands in the store, and the room is told of

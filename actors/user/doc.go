@@ -1,6 +1,8 @@
 // Package user is the actor of one user: fixes, friends, the view of who is
 // near, sharing, devices. State is its Core.
 //
+// It is a part of the server. Applications must not import it, because any release may change it.
+//
 // How it works. A user and each friend who is online tell each other where they
 // are, as Told messages between their actors, and only when it matters (quiet
 // zones, owe.go). Each decides alone who is in its own view, from its own

@@ -1,4 +1,3 @@
-// Package command gives a program that embeds a node the command line of kith; see docs/actors.md.
 package command
 
 import (

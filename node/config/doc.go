@@ -1,6 +1,12 @@
 // Package config reads the node's settings: defaults, then a YAML file, then
 // environment variables, then flags; later ones win.
 //
+//	cfg, origin, err := config.Load(config.Sources{Env: []string{"KITH_NODE_NAME=n1"}})
+//	if err != nil {
+//		log.Fatal(err)
+//	}
+//	fmt.Println(cfg.Node.Name, "from", origin["node.name"])
+//
 // Invariants:
 //
 //	G1  Load reports every fault of every source at once, each with its key, what

@@ -1,6 +1,3 @@
-// Package nodetest has what tests of nodes need in one process and of the command in
-// another: a configuration, clients that send, and what the node has kept of it.
-// Network and Cluster run nodes in virtual time.
 package nodetest
 
 import (

@@ -35,10 +35,25 @@ func TestPublicNamesAreListed(t *testing.T) {
 	if *rewrite {
 		require.NoError(t, os.WriteFile(namesFile, []byte(namesIntro+strings.Join(names, "\n")+"\n"), 0o644))
 	}
+	requireSmallSurface(t, names)
 	listed := strings.Fields(strings.TrimPrefix(readFile(t, namesFile), namesIntro))
 	if added, removed := without(names, listed), without(listed, names); len(added)+len(removed) > 0 {
 		t.Errorf("the public names have changed; run `make golden` and review %s\nadded: %v\nremoved: %v", namesFile, added, removed)
 	}
+}
+
+// maxApplicationNames bounds the top-level names of the packages that the manual documents.
+const maxApplicationNames = 330
+
+func requireSmallSurface(t *testing.T, names []string) {
+	documented, topLevel := documentedPackages(t, thisTree), 0
+	for _, name := range names {
+		if dir, rest, _ := strings.Cut(name, "."); slices.Contains(documented, dir) && !strings.Contains(rest, ".") {
+			topLevel++
+		}
+	}
+	t.Log(topLevel, "top-level names for applications")
+	require.LessOrEqual(t, topLevel, maxApplicationNames, "export only what the manual teaches")
 }
 
 // publicNames returns the sorted names of a source tree, such as node/config.Load and node.Node.Close.

@@ -1,5 +1,23 @@
 // Package kith is a client of a Kith node: it reports where a device is, and
-// holds the view of which friends are near. It goes by the rules of the
+// holds the view of which friends are near.
+//
+//	alice := kith.New(kith.Options{
+//		URL:   node.url, // ws://HOST:PORT/v1/ws
+//		Token: node.token("alice"),
+//		OnFriends: func(m kith.Friends) {
+//			for _, f := range m.Near {
+//				entered <- f
+//			}
+//		},
+//	})
+//	bob := kith.New(kith.Options{URL: node.url, Token: node.token("bob")})
+//	running.Go(func() {
+//		if err := alice.Run(ctx); err != nil {
+//			log.Fatal(err)
+//		}
+//	})
+//
+// It goes by the rules of the
 // protocol: it keeps one connection, answers pings, keeps what is not
 // acknowledged and sends it again after a reconnect, backs off with jitter, and
 // knows which close codes are final. Where the device's clock is wrong it sends the
