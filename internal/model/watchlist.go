@@ -79,8 +79,6 @@ type Observation struct {
 	Waiting   *presence.Position // of SOSAlert: a jump or a rough fix that waits to replace Fix; nil = none
 	Device    DeviceID           // of an SOSAlert that is On: its sender; "" = not known
 	Repeat    bool               // of SOSAlert: friends who were told before are told again
-	// Newcomers are new friends. They are told of an SOS again, because clients drop that of a former friend.
-	Newcomers []presence.UserID `json:",omitempty" cbor:",omitempty"`
 }
 
 // Format prints o without positions, whatever the verb.

@@ -123,22 +123,17 @@ func Consequences(c *store.Change) []*model.Observation {
 	case c.Pair != nil && c.Pair.Outcome.Became:
 		// A single friendship also passes the queue of SOS positions, so it keeps its order among them.
 		a, b := c.Pair.A.ID, c.Pair.B.ID
-		return []*model.Observation{
-			{Kind: model.SOSAlert, User: a, Newcomers: []presence.UserID{b}},
-			{Kind: model.SOSAlert, User: b, Newcomers: []presence.UserID{a}},
-			{Kind: model.SOSAlert, User: a, Friend: b},
-			{Kind: model.SOSAlert, User: b, Friend: a},
-		}
+		return append([]*model.Observation{{Kind: model.SOSAlert, User: a}, {Kind: model.SOSAlert, User: b}}, befriended(a, b)...)
 	}
 	var all []*model.Observation
 	for _, pair := range c.Imported {
-		all = append(all, imported(pair[0].ID, pair[1].ID), imported(pair[1].ID, pair[0].ID))
+		all = append(all, befriended(pair[0].ID, pair[1].ID)...)
 	}
 	return all
 }
 
-func imported(user, friend presence.UserID) *model.Observation {
-	return &model.Observation{Kind: model.SOSAlert, User: user, Friend: friend, Newcomers: []presence.UserID{friend}}
+func befriended(a, b presence.UserID) []*model.Observation {
+	return []*model.Observation{{Kind: model.SOSAlert, User: a, Friend: b}, {Kind: model.SOSAlert, User: b, Friend: a}}
 }
 
 // SOSAudience returns the users who may have to be told of an active SOS, in order.

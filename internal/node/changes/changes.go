@@ -50,25 +50,18 @@ type Others interface {
 // Alone is a single node, whose users resync over Pace.
 type Alone struct{ Pace time.Duration }
 
-func (Alone) distrust()                  {}
-func (Alone) restricted(presence.UserID) {}
-func (a Alone) resync(h *hosting.Host)   { h.Resync(a.Pace) }
+func (Alone) committed(context.Context, *Applier, *store.Change, []transit.Delivery) {}
+func (Alone) distrust()                                                              {}
+func (Alone) restricted(presence.UserID)                                             {}
+func (a Alone) resync(h *hosting.Host)                                               { h.Resync(a.Pace) }
 
 // applying queues what a change means for an SOS before the sender's actor hears of it. The log can
 // overtake Committed, and the frames that friends get would then depend on the order of goroutines.
 func (Alone) applying(a *Applier, c *store.Change) {
-	if changesAudience(c) {
+	if changesAudience := c.Share != nil || c.Pair != nil; changesAudience {
 		a.Alerts.Changed(c)
 	}
 }
-
-func (Alone) committed(_ context.Context, a *Applier, c *store.Change, _ []transit.Delivery) {
-	if !changesAudience(c) {
-		a.Alerts.Changed(c)
-	}
-}
-
-func changesAudience(c *store.Change) bool { return c.Share != nil || c.Pair != nil }
 
 func (Alone) deliver(h *hosting.Host, messages []transit.Delivery) {
 	for _, d := range messages {
@@ -143,6 +136,7 @@ func (a *Applier) missedChanges(ctx context.Context, diverged bool) error {
 // Committed implements account.Accounts.Committed.
 func (a *Applier) Committed(ctx context.Context, c *store.Change, messages []transit.Delivery) error {
 	a.Others.committed(ctx, a, c, messages)
+	a.Alerts.Changed(c)
 	return a.Log.Sync(ctx)
 }
 

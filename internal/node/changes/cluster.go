@@ -52,7 +52,6 @@ func (n Cluster) committed(ctx context.Context, a *Applier, c *store.Change, mes
 		defer cancel()
 		lockoutCall.AskAll(ctx, n.Others.Peers, *c.Lockout)
 	}
-	a.Alerts.Changed(c)
 }
 
 func (n Cluster) deliver(h *hosting.Host, messages []transit.Delivery) {

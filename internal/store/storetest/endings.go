@@ -45,6 +45,29 @@ func operatorPaths(t *testing.T, db store.Database) map[string]func(ctx context.
 	}
 }
 
+func testSOSAfterAGap(t *testing.T, s *fixture, db store.Database) {
+	ctx, rules := t.Context(), store.AlertRules{Now: now}
+	for name, end := range map[string]func(sender, friend store.User){
+		"the pair":          func(sender, friend store.User) { s.do(t, store.Separate, friend.ID, sender.ID) },
+		"the sender's list": func(sender, _ store.User) { succeeds(t)(db.ReplaceFriends(ctx, sender.Public, nil)) },
+		"the friend's list": func(_, friend store.User) { succeeds(t)(db.ReplaceFriends(ctx, friend.Public, nil)) },
+	} {
+		sender, friend := s.user(t), s.user(t)
+		s.do(t, store.Befriend, sender.ID, friend.ID)
+		succeeds(t)(db.SetSOS(ctx, &model.Observation{User: sender.ID, On: true}, rules))
+		end(sender, friend)
+		s.do(t, store.Befriend, sender.ID, friend.ID)
+		for _, wantTold := range []bool{true, false} {
+			before, err := db.LastChange(ctx)
+			require.NoError(t, err)
+			require.NoError(t, db.Observe(ctx, []*model.Observation{{Kind: model.SOSAlert, User: sender.ID}}, rules))
+			after, err := db.LastChange(ctx)
+			require.NoError(t, err)
+			require.Equal(t, wantTold, after.Number > before.Number, name)
+		}
+	}
+}
+
 func testHideInAGap(t *testing.T, s *fixture, db store.Database) {
 	for path, befriend := range operatorPaths(t, db) {
 		for _, mode := range []presence.Mode{presence.Area, presence.None} {

@@ -180,9 +180,14 @@ func (p *pair) choose(caller context.Context, op store.Op, m *member) context.Co
 func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 	m := &member{scope: ofUsers(p.a.ID, p.b.ID), reads: []Statement{p.read()}}
 	var introduced bool // requests depend on the friendship that op ends
+	var inSOS bool      // one of the two has an SOS
 	switch op {
 	case store.Remove, store.Separate, store.Block, store.Shun:
-		m.reads = append(m.reads, Statement{"SELECT EXISTS (SELECT 1" + introducedRequests("= ?1") + ") FROM friendship WHERE user = ?1 AND friend = ?2", p.ids(), []any{&introduced}})
+		m.reads = append(m.reads, Statement{
+			"SELECT EXISTS (SELECT 1" + introducedRequests("= ?1") + "), EXISTS (SELECT 1 FROM sos s WHERE s.user IN (?1, ?2)) FROM friendship WHERE user = ?1 AND friend = ?2",
+			p.ids(),
+			[]any{&introduced, &inSOS},
+		})
 	case store.Request, store.Greet:
 		m.reads = append(m.reads, Statement{db.selectLimits(), []any{int64(p.a.ID)}, []any{&p.open, &p.related}})
 	case store.Accept, store.Befriend:
@@ -210,6 +215,9 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 				p.publish(out)
 			}
 			err = p.withdraw(hidden, out)
+		}
+		if err == nil && out.Ended && inSOS {
+			err = tx.forgetSOSViewers(ctx, p.a.ID, batch{{int64(p.b.ID)}})
 		}
 		if err == nil && op == store.Remove && unrelated {
 			p.recordRemovalInGap()

@@ -89,6 +89,11 @@ func (r *replacer) replace(caller context.Context, friends []presence.PublicID) 
 	if err := r.tx.withdrawIntroduced(r.ctx, r.user.ID, ended); err != nil {
 		return err
 	}
+	if len(ended) > 0 {
+		if err := r.tx.forgetSOSViewers(r.ctx, r.user.ID, ended); err != nil {
+			return err
+		}
+	}
 	r.tx.loadRev()
 	if err := r.tx.flush(r.ctx); err != nil {
 		return err

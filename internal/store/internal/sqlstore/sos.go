@@ -211,7 +211,6 @@ func (tx *alertTx) spreadSOS(a *audience, o *model.Observation, was sosRow, agai
 	// its cell, whereas the last known position could take the SOS back.
 	fixGivesArea := is.cell == "" && seen != nil && !was.fromHistory()
 	before, told := was.told(), map[presence.UserID]presence.Mode{}
-	newcomers := setOf(o.Newcomers)
 	// Former friends stay listed. Otherwise one who returns would learn whether the position has changed meanwhile.
 	for id := range before {
 		told[id] = presence.None
@@ -225,18 +224,17 @@ func (tx *alertTx) spreadSOS(a *audience, o *model.Observation, was sosRow, agai
 		if mode == presence.None {
 			continue
 		}
-		repeat := again || o.Repeat || newcomers[id]
 		if !knew || again {
 			notified = append(notified, id)
 		}
 		if mode == withoutPosition {
-			if upToDate := knew && last == withoutPosition; !upToDate || repeat {
+			if upToDate := knew && last == withoutPosition; !upToDate || again || o.Repeat {
 				unlocated = append(unlocated, id)
 			}
 			continue
 		}
 		isNews := moved[mode] && !waited.has(id, is.storedFor(mode, ""))
-		if !knew || last != mode || isNews || repeat {
+		if !knew || again || last != mode || isNews || o.Repeat {
 			sawFix := knew && last == presence.Exact
 			switch {
 			case mayWithhold && is.withholds(sosViewer{id, a.all, a.friends[i].Mine}, lifts, tx.Now):
@@ -252,7 +250,7 @@ func (tx *alertTx) spreadSOS(a *audience, o *model.Observation, was sosRow, agai
 	}
 	is.noteToldOfWaiting(withheld[presence.Exact])
 	viewers, _ := json.Marshal(told) // cannot fail on integers
-	if is.viewers = string(viewers); is == was && !o.Repeat && len(newcomers) == 0 {
+	if is.viewers = string(viewers); is == was && !o.Repeat {
 		return nil
 	}
 	for mode, ids := range to {
@@ -277,14 +275,6 @@ func (tx *alertTx) spreadSOS(a *audience, o *model.Observation, was sosRow, agai
 		return err
 	}
 	return tx.notify(&model.Alert{Kind: model.SOSAlert, User: a.public, On: true, TS: max(is.since, is.pressed)}, o.User, notified)
-}
-
-func setOf(ids []presence.UserID) map[presence.UserID]bool {
-	set := make(map[presence.UserID]bool, len(ids))
-	for _, id := range ids {
-		set[id] = true
-	}
-	return set
 }
 
 // tellAreaOf sends alert with the cell of a fix to friends who have seen that fix.
@@ -430,21 +420,18 @@ func (db *DB) withoutIdleSOS(ctx context.Context, all []*model.Observation) ([]*
 	}
 	var active []presence.UserID
 	err := db.readBatch(ctx, collect(&active, idField, db.withBatch("id")+"SELECT user FROM sos WHERE user "+db.among("SELECT id FROM batch"), ids.json()))
-	var kept []*model.Observation
-	befriended := map[presence.UserID]*model.Observation{}
-	for _, o := range all {
-		isSOS := o.Kind == model.SOSAlert
-		switch first := befriended[o.User]; {
-		case isSOS && !slices.Contains(active, o.User):
-		case !isSOS || o.Friend == 0:
-			kept = append(kept, o)
-		case first != nil:
-			first.Newcomers = append(first.Newcomers, o.Newcomers...)
-		default:
-			merged := *o
-			merged.Newcomers = slices.Clone(o.Newcomers)
-			befriended[o.User], kept = &merged, append(kept, &merged)
+	befriended := map[presence.UserID]bool{}
+	return slices.DeleteFunc(slices.Clone(all), func(o *model.Observation) bool {
+		switch {
+		case o.Kind != model.SOSAlert:
+			return false
+		case !slices.Contains(active, o.User):
+			return true
+		case o.Friend == 0:
+			return false
 		}
-	}
-	return kept, err
+		repeated := befriended[o.User]
+		befriended[o.User] = true
+		return repeated
+	}), err
 }
