@@ -180,7 +180,7 @@ func TestEndings_EachGrantEndsOrStays(t *testing.T) {
 		const restored, lost = 5, 6
 		file, backup := filepath.Join(tw.cfg.Node.Data, "kith.db"), filepath.Join(t.TempDir(), "backup.db")
 		require.NoError(t, sqlite.Backup(t.Context(), file, backup))
-		restores := 0
+		restores, wasLost := 0, false
 		restore := func(lose bool) {
 			if tw.close(); lose {
 				require.NoError(t, os.Remove(file))
@@ -188,7 +188,8 @@ func TestEndings_EachGrantEndsOrStays(t *testing.T) {
 			restores++
 			report, err := sqlite.Restore(t.Context(), backup, file, sqlite.RestoreOptions{Aside: fmt.Sprint(backup, restores), Now: tw.now.now()})
 			require.NoError(t, err)
-			require.Equal(t, lose, report.Gap != nil, report.Gap)
+			wasLost = wasLost || lose
+			require.Equal(t, wasLost, report.Gap != nil, report.Gap)
 			tw.open()
 		}
 		alert := func() {
