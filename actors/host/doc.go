@@ -13,7 +13,7 @@
 //	fmt.Println(h.Close(ctx))
 //
 // Each kind of actor is registered with a Spec; docs/actors.md is the overview.
-// This is the only package that imports protoactor.
+// Outside the benchmarks, this is the only package that imports protoactor.
 //
 // Sharded kinds run as processes do on the BEAM's schedulers: a shard is
 // one protoactor actor that owns some of a kind's Cores for life. Its mailbox

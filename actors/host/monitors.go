@@ -39,7 +39,7 @@ func (e edges) remove(local, other actors.Address, ref uint64) bool {
 	return true
 }
 
-// watch is an transit.Watch on the node of its target.
+// watch is a transit.Watch on the node of its target.
 type watch struct {
 	*transit.Watch
 	target actors.Address

@@ -1,5 +1,5 @@
 // Package model is the server's vocabulary: the words that its packages share, as types.
-// Those that applications see too are in package model. docs/glossary.md defines them for users.
+// Those that applications see too are in package presence. docs/glossary.md defines them for users.
 //
 //	Fix       one position report of one device (lat, lng, time, accuracy…)
 //	Still     a report that says "I have not moved"

@@ -1,7 +1,7 @@
 // Package builtin builds the location server into the runtime. It gives the server's kinds their
 // traits, and carries out the effects of package protocol through the node's Ports.
 //
-// Its invariants are H7, H9, H10, H14, H15 and H17 of package host, whose tests run it.
+// Its invariants are H7, H9, H10, H14, H15 and H17 of package host. Most of their tests are there.
 package builtin
 
 import (

@@ -1,5 +1,5 @@
 // Package transit has what hosts exchange with each other and with the links between nodes.
-// No Core receives these messages.
+// A Core receives only the messages inside them.
 package transit
 
 import (

@@ -16,7 +16,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// forwardCall brings an protocol.Forward, in CBOR, to the user's new home.
+// forwardCall brings a protocol.Forward, in CBOR, to the user's new home.
 const forwardCall peer.Call[[]byte, struct{}] = "forward"
 
 // After a partition, Redis can name a user's new home before gossip has found that node again.
