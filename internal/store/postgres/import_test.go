@@ -33,5 +33,5 @@ func TestImport_HasShortTransactionsWhileANodeRuns(t *testing.T) {
 
 	require.EqualValues(t, 1, transactions("stopped"))
 	require.True(t, must(db.Lease(ctx, "crossings", "n1", time.Hour)))
-	require.EqualValues(t, pairs/250, transactions("running"))
+	require.EqualValues(t, pairs/100, transactions("running"))
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // A transaction of an import holds the Accounts lock, for which an SOS waits. It has fewer pairs while a node runs.
-const importBatch, busyImportBatch = 5000, 250
+const importBatch, busyImportBatch = 5000, 100
 
 // ImportFriends implements store.Importer. It honours ending.Restore.
 func (db *DB) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, error], now presence.Millis, progress func(done int)) (store.ImportStats, error) {
