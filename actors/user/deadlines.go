@@ -6,7 +6,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// A user has one timer. Whoever sets a deadline calls wakeBy. A Tick uses the timer up, so
+// A user has one timer. Code that sets a deadline calls wakeBy. A Tick uses the timer up, so
 // every deadline must be found again after it, in one of two ways:
 //
 //   - It is in eachDeadline.

@@ -1,5 +1,5 @@
 // The streets of one small country, drawn from its file without any tiles:
-// ../sim/liechtenstein.json, from OpenStreetMap. What is drawn where is decided here,
+// internal/sim/liechtenstein.json, from OpenStreetMap. What is drawn where is decided here,
 // in world pixels; streetlayer.js puts it on the map.
 import { streetNames } from "./streetnames.js";
 

@@ -24,7 +24,7 @@ type Traits struct {
 	SendersRestore bool
 	// Registered actors with a mailbox of their own are processes of protoactor, and use its dispatcher.
 	Registered bool
-	// SelfAddressed actors get a Host.Send or Host.Ask without a node here, whatever their Placer says.
+	// SelfAddressed actors are not placed by Host.Send and Host.Ask: an address without a node means this one.
 	SelfAddressed bool
 
 	// Fencer is consulted before each turn of a shard, so before any timer that has come due. It may be nil.

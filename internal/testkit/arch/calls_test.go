@@ -160,8 +160,8 @@ func TestR12_no_unchecked_assertion_to_a_store_interface(t *testing.T) {
 	runCases(t, CheckAssertions, []breachCase{
 		{"an argument", file, unchecked, []string{"node/x.go:7: an unchecked assertion to store.Push"}},
 		{"one of two values", file, function(store, "a, b := db.(store.Push), 1"), []string{"store.Push"}},
-		{"the whole database", file, function(`"`+Module+`/node/internal/database"`, "a := db.(database.DB)"), []string{"database.DB"}},
-		{"a consumer's interface", file, function(`"`+Module+`/node/internal/alerts"`, "a := db.(alerts.Store)"), []string{"alerts.Store"}},
+		{"the whole database", file, function(`"`+Module+`/internal/node/database"`, "a := db.(database.DB)"), []string{"database.DB"}},
+		{"a consumer's interface", file, function(`"`+Module+`/internal/node/alerts"`, "a := db.(alerts.Store)"), []string{"alerts.Store"}},
 		{"checked", file, function(store, "if a, ok := db.(store.Push); ok {}"), nil},
 		{"another package", file, function(`"io"`, "g(r.(io.Closer))"), nil},
 		{"a test", "node/x_test.go", unchecked, nil},
