@@ -119,6 +119,9 @@ func (d *draw) ofAccounts() []operation {
 	all := []operation{
 		{name: "share", run: func(db racedStore, ids *replayIDs) (any, error) {
 			f, err := db.SetShare(d.ctx, ids.user(d.a.ID), ids.user(d.b.ID), d.mode, 0, nil)
+			if errors.Is(err, store.ErrNotFound) {
+				return "not friends", nil // it still stores a restriction, so the replay needs it
+			}
 			return [...]model.Share{f.Mine, f.Theirs}, err
 		}},
 		{name: "share with all", run: func(db racedStore, ids *replayIDs) (any, error) {
