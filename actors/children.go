@@ -26,6 +26,13 @@ func (o *Outbox) StopChild(child Address) {
 	e.Kind, e.Value, e.To = Call, calls.StopChild{}, child
 }
 
+// KillChild is StopChild without waiting: the child ends after its current Step, and so do its own
+// children. Its queued messages are dropped, and its stop hook does not run.
+func (o *Outbox) KillChild(child Address) {
+	e := o.next()
+	e.Kind, e.Value, e.To = Call, calls.KillChild{}, child
+}
+
 // Stopper is a Core with a stop hook.
 type Stopper interface {
 	// Stopping is the actor's last Step, after its children have stopped. It runs when the actor

@@ -78,6 +78,12 @@ func (e *Effect) describeCall() string {
 		return fmt.Sprintf("spawn-child %v %T", e.To, e.Message)
 	case calls.StopChild:
 		return fmt.Sprintf("stop-child %v", e.To)
+	case calls.KillChild:
+		return fmt.Sprintf("kill-child %v", e.To)
+	case calls.Stash:
+		return fmt.Sprintf("stash %T", e.Message)
+	case calls.Unstash:
+		return "unstash"
 	case Request:
 		return fmt.Sprintf("request %v %T", call.To, call.Message)
 	}

@@ -16,7 +16,7 @@ type Outbox struct {
 	Asker  Ask     // for Reply, if the message came from Host.Ask or a Request; otherwise 0
 	LastID uint64  // Spawn uses the next one
 
-	scratch.Space // for the actors that are built into a node
+	scratch.Space // for the host, and the actors that are built into a node
 }
 
 // Reset empties the outbox, and releases what its effects pointed to.
@@ -29,10 +29,13 @@ func (o *Outbox) Reset() {
 		case e.Kind == Reply, e.Kind > Stop: // the effects of a port.Server have only these fields too
 			e.Kind, e.Ask, e.Value = 0, 0, nil
 		default:
+			if p, ok := e.Value.(*pack); ok {
+				freePack(p)
+			}
 			*e = Effect{}
 		}
 	}
-	o.Effects, o.InUse = o.Effects[:0], false
+	o.Effects, o.InUse, o.Packs, o.Marked = o.Effects[:0], false, false, 0
 }
 
 // next appends an empty effect. The frequent effects are filled in place, which saves a copy.
@@ -48,13 +51,28 @@ func (o *Outbox) next() *Effect {
 
 // Send appends a message to an actor.
 func (o *Outbox) Send(to Address, m Message) {
+	if o.packs(to) {
+		o.pack(to, m, false)
+		return
+	}
 	e := o.next()
 	e.Kind, e.To, e.Message = Send, to, m
 }
 
 // Start appends a message to an actor, which is started if there is none.
 func (o *Outbox) Start(to Address, m Message) {
-	o.Effects = append(o.Effects, Effect{Kind: Start, To: to, Message: m})
+	if o.packs(to) {
+		o.pack(to, m, true)
+		return
+	}
+	o.post(to, m, true)
+}
+
+func (o *Outbox) post(to Address, m Message, start bool) {
+	e := o.next()
+	if e.To, e.Message = to, m; start {
+		e.Kind = Start
+	}
 }
 
 // Spawn starts an actor with a fresh id, and returns its address. A host draws these ids

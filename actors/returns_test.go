@@ -1,16 +1,18 @@
 package actors_test
 
 import (
+	"encoding/json"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"go/types"
-	"reflect"
+	"path"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
 )
 
 // roundTrip returns what Reply sends, and what Answer makes of it.
@@ -48,8 +50,10 @@ func TestReturns_AnAnswerOfAnotherTypeIsAnError(t *testing.T) {
 	require.EqualError(t, err, "the actor answered with <nil> instead of bool")
 }
 
-func TestReturns_TakesNoSpace(t *testing.T) {
-	require.Zero(t, reflect.TypeFor[isFree]().Size())
+func TestReturns_AddsNothingToTheEncoding(t *testing.T) {
+	text, err := json.Marshal(scratch.WithMark(isFree{}, 7))
+	require.NoError(t, err)
+	require.Equal(t, "{}", string(text))
 }
 
 // The snippets are checked as a part of package actors, without its imports.
@@ -91,11 +95,12 @@ func compileErrors(t *testing.T, snippet string) (text string) {
 	return text
 }
 
-// onlyPublicID imports every package as one that declares only presence.PublicID.
+// onlyPublicID imports every package as one that declares only presence.PublicID, or scratch.Mark.
 type onlyPublicID struct{}
 
-func (onlyPublicID) Import(string) (*types.Package, error) {
-	p := types.NewPackage("kith/presence", "presence")
+func (onlyPublicID) Import(name string) (*types.Package, error) {
+	p := types.NewPackage(name, path.Base(name))
+	p.Scope().Insert(types.NewTypeName(token.NoPos, p, "Mark", types.NewStruct(nil, nil)))
 	p.Scope().Insert(types.NewTypeName(token.NoPos, p, "PublicID", types.Typ[types.String]))
 	p.MarkComplete()
 	return p, nil

@@ -5,6 +5,7 @@ import "fmt"
 // Track asks for an Undelivered with ref if the message of the last effect cannot be delivered.
 // It panics unless that effect is a Send or a Start.
 func (o *Outbox) Track(ref uint64) {
+	o.unpackLast()
 	last := len(o.Effects) - 1
 	if last < 0 || o.Effects[last].Kind != Send && o.Effects[last].Kind != Start {
 		panic("actors: call Track directly after Send, Start or Spawn")

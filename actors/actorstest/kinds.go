@@ -3,7 +3,6 @@ package actorstest
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
@@ -21,19 +20,16 @@ type kind struct {
 }
 
 // Add registers a kind, whose actors then run as on a node: with their Policy, timers, requests,
-// children, Calls and Track. A zero Policy is the default of node.Kind. With isDurable, the kind
+// children, Calls and Track. With isDurable, the kind
 // has the scope node.Durable, and a database in memory. Mailboxes have no bound.
 func (w *World) Add(spec host.Spec, isDurable bool) {
-	p := &spec.Policy
+	p := spec.Policy.WithDefaults()
 	policy := life.Policy{
 		AfterPanic: p.Restart != host.Temporary, AfterStop: p.Restart == host.Permanent,
 		Backoff: p.Backoff, MaxBackoff: p.MaxBackoff, MaxRestarts: p.MaxRestarts, Window: p.Window, Cooldown: p.Cooldown,
 	}
-	if reflect.ValueOf(spec.Policy).IsZero() {
-		policy = life.Default
-	}
 	if spec.Name = cmp.Or(spec.Name, spec.Kind.String()); isDurable {
-		wrapped := &durable.Kind{Name: spec.Name, New: spec.New, Mailbox: cmp.Or(spec.Mailbox, host.Default().Mailbox)}
+		wrapped := &durable.Kind{Name: spec.Name, New: spec.New, Mailbox: spec.Mailbox}
 		wrapped.Predecessors = func(id uint64) []actors.Address { return w.predecessors(actors.Address{Kind: spec.Kind, ID: id}) }
 		spec.New, policy.AfterPanic, policy.AfterStop = wrapped.Wrap, false, false
 	}
@@ -72,6 +68,9 @@ func (w *World) guard(who actors.Address, f func()) (returned bool) {
 		defer func() {
 			if v := recover(); v != nil {
 				w.crashed(who, fmt.Errorf("panic: %v, at %s", v, stack.OfPanic()))
+				if hook := w.kinds[who.Kind].OnPanic; hook != nil {
+					hook(who.ID, v)
+				}
 			}
 		}()
 	}

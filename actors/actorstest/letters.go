@@ -43,6 +43,9 @@ func (w *World) letterOf(from actors.Address, e *actors.Effect) actors.Message {
 }
 
 func (w *World) deliverLetter(to actors.Address, l *letter) {
+	if s := w.seats[to]; s != nil && w.frozen[to] == nil {
+		s.ObeyKill()
+	}
 	s := w.seats[to]
 	signal, signals := l.message.(life.Signal)
 	_, restarts := l.message.(*life.Restart)
@@ -59,10 +62,8 @@ func (w *World) deliverLetter(to actors.Address, l *letter) {
 		w.seat(to).Receive(w.local(to), signal)
 	case s == nil || !s.retired:
 		w.hand(to, l, l.message)
-	case l.start || len(s.held) > 0:
-		s.held = append(s.held, l)
 	default:
-		w.refuse(to, l, host.ErrNoActor)
+		s.hold(l)
 	}
 }
 

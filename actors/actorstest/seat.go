@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/actor/life"
 )
 
@@ -19,13 +18,17 @@ type seat struct {
 	ends    bool // the current Step has ended the Core
 	why     actors.ExitReason
 	retired bool
+	keeps   bool      // the Core has left a request unanswered
 	held    []*letter // for the next life of a retired actor
 }
 
 func (w *World) seat(of actors.Address) *seat {
 	if w.seats[of] == nil {
-		s, k := &seat{w: w, address: of}, w.kinds[of.Kind]
-		s.Init(s, of, k != nil && k.Strategy == host.OneForAll)
+		s, strategy := &seat{w: w, address: of}, life.OneForOne
+		if k := w.kinds[of.Kind]; k != nil {
+			strategy = life.Strategy(k.Strategy)
+		}
+		s.Init(s, of, strategy)
 		w.seats[of] = s
 	}
 	return w.seats[of]
@@ -48,7 +51,26 @@ func (s *seat) settle() {
 	}
 }
 
-func (s *seat) Step(m actors.Message) { s.w.step(s.address, m) }
+func (s *seat) Step(l life.Letter) { s.w.hand(s.address, &letter{ask: l.Asker}, l.Message) }
+
+func (s *seat) Return(l life.Letter) {
+	if q := s.w.questions[l.Asker]; q != nil {
+		q.handed = false
+	}
+	_, named := l.Message.(*life.Keyed)
+	s.hold(&letter{message: l.Message, ask: l.Asker, start: named})
+}
+
+// hold keeps a letter for the actor's next life, or refuses it.
+func (s *seat) hold(l *letter) {
+	if l.start || len(s.held) > 0 {
+		s.held = append(s.held, l)
+	} else {
+		s.w.refuse(s.address, l, life.ErrNoActor)
+	}
+}
+
+func (s *seat) Shed(actors.Message) {}
 
 func (s *seat) RunStopHook() {
 	if hook, ok := s.w.cores[s.address].(actors.Stopper); ok {
@@ -114,6 +136,8 @@ func (s *seat) ChildKind(number actors.Kind) (string, *life.Policy, error) {
 }
 
 func (s *seat) Restarted(actors.Address) {}
+
+func (s *seat) Killing(actors.Kind, int32) {}
 
 func (s *seat) Exceeded(child actors.Address) {
 	s.w.crashed(s.address, s.w.kinds[child.Kind].escalate(child))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/port"
 	"github.com/kith-nearby/kith/internal/actor/scratch"
 	"github.com/kith-nearby/kith/internal/mesh"
@@ -339,8 +340,15 @@ func (w *World) stepAs(core actors.Core, to actors.Address, m actors.Message) {
 	if k := w.kinds[to.Kind]; k != nil && k.durable {
 		out.Self.Node = 0
 	}
+	s, asker := w.seats[to], out.Asker
+	if s != nil && s.keeps {
+		m = life.Mark(m, &out)
+	}
 	if !w.guard(to, func() { core.Step(w.local(to), m, &out) }) {
 		w.seats[to].ends, w.seats[to].why = true, actors.Panicked
+	}
+	if s != nil && asker != 0 && !s.keeps {
+		s.keeps = !slices.ContainsFunc(out.Effects, func(e actors.Effect) bool { return e.Kind == actors.Reply && e.Ask == asker })
 	}
 	w.lastID = out.LastID
 	for i := range out.Counts {

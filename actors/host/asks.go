@@ -33,6 +33,7 @@ var (
 type asks struct {
 	cfg     *Config
 	traits  *[256]port.Traits
+	kinds   *[256]*kind
 	respond func(*question, reply) // called without the lock
 	spare   sync.Pool              // questions whose reply was received
 
@@ -69,7 +70,7 @@ type reply struct {
 func newAsks(h *Host) *asks {
 	first := actors.Ask(rand.Uint64() >> 1)
 	return &asks{
-		cfg: &h.cfg, traits: &h.traits, respond: h.respond, first: first, last: first,
+		cfg: &h.cfg, traits: &h.traits, kinds: &h.kinds, respond: h.respond, first: first, last: first,
 		open: map[actors.Ask]*question{}, at: map[actors.Address][]*question{},
 	}
 }
@@ -93,6 +94,12 @@ func (a *asks) share(kind actors.Kind) (count *int, limit int) {
 }
 
 func (a *asks) actorLimit() int { return cmp.Or(a.cfg.AppAsks, a.cfg.Asks) }
+
+// betweenActors reports whether q is a message that H25 forbids to refuse. Its asker has a bound of its own.
+func (a *asks) betweenActors(q *question) bool {
+	k := a.kinds[q.at.Kind]
+	return q.attempt != nil && q.at.Node == 0 && k != nil && k.lossless
+}
 
 // admitsMore reports whether an actor may have another question although its kind has used its share.
 func (a *asks) admitsMore(actor actors.Address) bool {
@@ -137,7 +144,7 @@ func (a *asks) add(q *question) error {
 	switch {
 	case a.closed:
 		return ErrClosed
-	case *count >= limit && !a.admitsMore(q.at):
+	case *count >= limit && !a.betweenActors(q) && !a.admitsMore(q.at):
 		return ErrBusy
 	case q.reply != nil || q.attempt != nil:
 		a.last++
@@ -190,8 +197,23 @@ func (a *asks) withdraw(ask actors.Ask) *question {
 	if *count--; a.crowds[q.at.Kind] != nil {
 		a.leaveCrowd(q.at)
 	}
+	a.release(q)
+	return q
+}
+
+// returned undoes handed.
+func (a *asks) returned(ask actors.Ask) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if q := a.open[ask]; q != nil {
+		a.release(q)
+	}
+}
+
+// release takes q from those that its actor has in hand.
+func (a *asks) release(q *question) {
 	if q.place == 0 {
-		return q
+		return
 	}
 	rest := a.at[q.at]
 	last := rest[len(rest)-1]
@@ -202,7 +224,7 @@ func (a *asks) withdraw(ask actors.Ask) *question {
 	} else {
 		a.at[q.at] = rest
 	}
-	return q
+	q.place = 0
 }
 
 // stopped fails what the actor had in hand.

@@ -3,13 +3,16 @@ package host
 import "github.com/kith-nearby/kith/actors"
 
 // SendAll sends m to all actors of a kind on this node.
-func (h *Host) SendAll(kind actors.Kind, m actors.Message) {
+func (h *Host) SendAll(kind actors.Kind, m actors.Message) { h.sendAll(nil, kind, m) }
+
+// sendAll is SendAll with a baton, which may be nil.
+func (h *Host) sendAll(b *baton, kind actors.Kind, m actors.Message) {
 	for _, o := range h.kinds[kind].lones() {
-		_ = h.accept(o.Address, m, false)
+		_ = h.acceptWith(b, o.Address, m, false)
 	}
 	for _, s := range h.shardsOf(kind) {
 		if h.closing.Load() {
-			h.lose(kind, m, afterStop)
+			h.lose(actors.Address{Kind: kind}, m, afterStop)
 			return
 		}
 		s.do(func() { s.each(func(i uint32, r *record) { s.step(i, r, m) }) })

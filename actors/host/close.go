@@ -27,7 +27,7 @@ func (h *Host) Close(ctx context.Context) error {
 
 // CancelCalls cancels the Calls of an application's actors and accepts no more, so that Close
 // does not wait for them.
-func (h *Host) CancelCalls() { h.pool.stop(&h.pool.app) }
+func (h *Host) CancelCalls() { h.pool.stop(h.pool.app) }
 
 // SkipStopHooks makes actors end without actors.Stopper from now on, as they do in a crash.
 func (h *Host) SkipStopHooks() { h.hookless.Store(true) }
@@ -37,12 +37,12 @@ func (h *Host) shutDown(ctx context.Context) error {
 		h.Unsupervise(k.Kind)
 		h.retryDetours(k, true)
 	}
-	h.pool.stop(&h.pool.server)
+	h.pool.stop(h.pool.server)
 	err := h.drain(ctx, func() {})
 	if err == nil && !h.hookless.Load() {
 		err = h.stopActors(ctx)
 	}
-	if n := h.pool.stop(&h.pool.app); n > 0 && err != nil {
+	if n := h.pool.stop(h.pool.app); n > 0 && err != nil {
 		h.log.Warn("the host closed before all calls had finished; allow Close more time", "calls", n)
 	}
 	h.pulse.close()
@@ -60,6 +60,8 @@ func (h *Host) shutDown(ctx context.Context) error {
 	}
 	first(&err, waitFor(ctx, &h.pool.workers))
 	h.asks.close()
+	h.watchdog.close()
+	h.closeLosses()
 	close(h.down)
 	if h.registry != nil {
 		h.registry.Unregister(h.metrics.own)
@@ -72,7 +74,10 @@ func (h *Host) shutDown(ctx context.Context) error {
 func (h *Host) drain(ctx context.Context, begin func()) error {
 	h.muted.Store(false)
 	if h.cfg.CloseWait > 0 {
-		defer time.AfterFunc(h.cfg.CloseWait, func() { h.muted.Store(true) }).Stop()
+		defer time.AfterFunc(h.cfg.CloseWait, func() {
+			h.muted.Store(true)
+			h.pool.tied.cancel()
+		}).Stop()
 	}
 	begin()
 	return h.Quiesce(ctx)
@@ -106,15 +111,15 @@ func (h *Host) askToStop() {
 }
 
 // mutes drops the message of a Send or a Start if Config.CloseWait has passed.
-func (h *Host) mutes(sender actors.Kind, e *actors.Effect) bool {
-	return h.muted.Load() && h.mute(sender, e)
+func (h *Host) mutes(sender actors.Kind, to actors.Address, m actors.Message) bool {
+	return h.muted.Load() && h.mute(sender, to, m)
 }
 
-func (h *Host) mute(sender actors.Kind, e *actors.Effect) bool {
+func (h *Host) mute(sender actors.Kind, to actors.Address, m actors.Message) bool {
 	if h.traits[sender].EndsAtClose {
 		return false
 	}
-	h.lose(e.To.Kind, e.Message, afterStop)
+	h.lose(to, untracked(m), afterStop)
 	return true
 }
 
@@ -152,7 +157,7 @@ func (h *Host) quiet() bool {
 		tallies = append(tallies, &k.tally)
 	}
 	for _, s := range h.shards {
-		tallies = append(tallies, s.box.tally)
+		tallies = append(tallies, &s.box.tally)
 	}
 	for _, t := range tallies {
 		done += t.done.Load()

@@ -16,8 +16,8 @@ type Config struct {
 	HighWater int
 	// AdmitWait is the longest that Admit waits.
 	AdmitWait time.Duration
-	// Mailbox is how many messages may wait at a Dedicated actor. More are refused
-	// and counted. Admit makes the edges wait from half of it.
+	// Mailbox is how many messages may wait at a Dedicated actor that is built into a node. For any
+	// Dedicated actor without Spec.Mailbox, Admit waits from half of it.
 	Mailbox int
 	// LoadWorkers is how many requests each handler of HandleCall handles at a time.
 	LoadWorkers int

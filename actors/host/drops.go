@@ -1,43 +1,15 @@
 package host
 
 import (
-	"fmt"
-	"reflect"
-
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
-// loss is the subject of a log line. The program's types and kinds bound their number.
-type loss struct {
-	what reflect.Type
-	kind actors.Kind
-	why  dropReason
-}
-
 func (h *Host) drop(why dropReason, n int) {
 	if n > 0 {
 		h.metrics.dropped[why].Add(float64(n))
 	}
-}
-
-// lose counts a message for an actor of that kind, or a request from one, and logs its type.
-func (h *Host) lose(kind actors.Kind, what any, why dropReason) {
-	h.drop(why, 1)
-	hasEnded := why == noActor || why == afterStop
-	if why == staleFor || hasEnded && h.traits[kind].Fleeting {
-		return
-	}
-	skipped, ok := h.losses.Allow(loss{reflect.TypeOf(what), kind, why}, h.clock.now())
-	if !ok {
-		return
-	}
-	reason := dropNames[why]
-	if why == noActor && h.kinds[kind] == nil {
-		reason = "no_kind"
-	}
-	h.log.Warn("message dropped", "type", fmt.Sprintf("%T", what), "kind", h.kindName(kind), "reason", reason, "more", skipped)
 }
 
 // dropControl disposes of a message that found no actor. A starting one may follow its actor
@@ -83,7 +55,7 @@ func (h *Host) missed(m actors.Message) (_ transit.Delivery, ok bool) {
 
 // fail counts an undelivered message, and tells its asker or its tracking sender why.
 func (h *Host) fail(to actors.Address, c *control, why dropReason) {
-	h.lose(to.Kind, untracked(c.Message), why)
+	h.lose(to, untracked(c.Message), why)
 	err := ErrNoActor
 	switch why {
 	case boxFull:
@@ -112,7 +84,7 @@ func (h *Host) dropDelivery(kind actors.Kind, d delivery, why dropReason) {
 	if c, ok := d.msg.(*control); ok {
 		h.dropControl(actors.Address{Kind: kind, ID: d.id}, c, why)
 	} else if d.msg != nil {
-		h.lose(kind, d.msg, why)
+		h.lose(actors.Address{Kind: kind, ID: d.id}, d.msg, why)
 	}
 }
 

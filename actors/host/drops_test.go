@@ -48,10 +48,10 @@ func TestH1_LossesAreLogged(t *testing.T) {
 			h.Send(toyAddress(1), secret)
 			h.Send(user(1), secret) // an offline user is not a loss
 		}
-		require.Equal(t, []string{"type=*actors.Result kind=toy reason=no_actor more=0"}, logged())
-		time.Sleep(time.Second)
+		require.Equal(t, []string{"type=*actors.Result kind=toy reason=no_actor actor=toy:1 count=1"}, logged())
 		h.Send(toyAddress(2), secret)
-		require.Equal(t, []string{"type=*actors.Result kind=toy reason=no_actor more=2"}, logged())
+		time.Sleep(time.Second)
+		require.Equal(t, []string{"type=*actors.Result kind=toy reason=no_actor actor=toy:2 count=3"}, logged())
 
 		h.Start(actors.Address{Kind: 99}, secret)
 		h.Start(toyAddress(1), effects(func(out *actors.Outbox) {
@@ -59,9 +59,9 @@ func TestH1_LossesAreLogged(t *testing.T) {
 			out.Send(actors.Address{Kind: toyKind, Node: 2}, secret)
 		}))
 		require.Equal(t, []string{
-			"type=*actors.Result kind=kind99 reason=no_kind more=0",
-			"type=string kind=toy reason=no_port more=0",
-			"type=*actors.Result kind=toy reason=no_port more=0",
+			"type=*actors.Result kind=kind99 reason=no_kind actor=kind99:0 count=1",
+			"type=string kind=toy reason=no_port actor=toy:1 count=1",
+			"type=*actors.Result kind=toy reason=no_port actor=toy:0 count=1",
 		}, logged())
 	})
 }
@@ -71,7 +71,7 @@ func TestH1_FullMailboxIsLogged(t *testing.T) {
 		h, logged := openLogged(t, Spec{Kind: toyKind, Name: "toy", Mailbox: 1, New: scripted(nil)})
 		h.Start(toyAddress(1), block(t))
 		h.Send(toyAddress(1), resync)
-		require.Equal(t, []string{"type=*protocol.Resync kind=toy reason=mailbox_full more=0"}, logged())
+		require.Equal(t, []string{"type=*protocol.Resync kind=toy reason=mailbox_full actor=toy:1 setting=Spec.Mailbox limit=1 count=1"}, logged())
 	})
 }
 
@@ -86,6 +86,6 @@ func TestH13_CloseEndsASelfSendingActor(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		require.NoError(t, h.Close(ctx))
-		require.Equal(t, []string{"type=*protocol.Resync kind=toy reason=closed more=0"}, logged())
+		require.Equal(t, []string{"type=*protocol.Resync kind=toy reason=closed actor=toy:1 count=1"}, logged())
 	})
 }

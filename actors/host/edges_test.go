@@ -16,6 +16,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/builtin"
+	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/presence"
@@ -137,7 +138,8 @@ func TestH12_GateStaysShutAboveLowWater(t *testing.T) {
 func TestH12_OverfullMailbox(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := testConfig()
-		cfg.Mailbox = 10
+		lowerBounds(t)
+		life.Unbounded.Outside = 10
 		var l listeners
 		slow := func(context.Context, presence.UserID) *protocol.FriendsLoaded {
 			time.Sleep(time.Second)
@@ -443,10 +445,10 @@ func TestH14_EveryCounterIsAMetric(t *testing.T) {
 			protocol.Count(out, c, int(c)+1)
 		}
 	})
-	h, err := openKinds(testConfig(), serving(builtin.Ports{Clients: ports, Loader: ports}), map[actors.Kind]Factory{protocol.UserKind: count, toyKind: count}, registry, nil)
+	h, err := openKinds(testConfig(), serving(builtin.Ports{Clients: ports, Loader: ports}), map[actors.Kind]Factory{protocol.UserKind: count, protocol.CellKind: count}, registry, nil)
 	require.NoError(t, err)
 	h.Start(user(1), resync)
-	h.Start(toyAddress(1), resync)
+	h.Start(actors.Address{Kind: protocol.CellKind}, resync)
 	require.NoError(t, h.Quiesce(t.Context()))
 	require.Equal(t, 2*(int(protocol.Entered)+1), h.metric(t, "kith_near_total"))
 	require.Equal(t, 2*(int(protocol.Unhandled)+1), h.metric(t, "kith_messages_unhandled_total"))

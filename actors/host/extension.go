@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/port"
 )
 
 // leaving is the reason with which a Step ends if its extension has something to settle. No
@@ -23,6 +24,7 @@ type extension struct {
 	alarm   uint32   // its place among the alarms, plus one; 0 = none yet
 	attempt *attempt // the latest
 	moved   bool     // as given to Exit
+	calls   *clients // of the Calls that end with it; nil = it has made none
 
 	// While the actor waits for its children after its Core has ended, a standIn replaces the Core.
 	retired actors.Core
@@ -43,13 +45,20 @@ func (h *Host) extends(from actors.Kind, request any) bool {
 		return true
 	}
 	_, promised := request.(life.Promised)
-	return promised
+	return promised || h.ports.Services.endsWithActor(request)
 }
 
 // call carries out a Call that extends accepts, and reports whether the actor survives it.
-func (x *extension) call(now time.Time, e *actors.Effect) bool {
+func (x *extension) call(now time.Time, from port.Origin, e *actors.Effect) bool {
 	if promised, ok := e.Value.(life.Promised); ok {
 		x.promise(promised)
+		return true
+	}
+	if !life.Handles(e.Value) {
+		if x.calls == nil {
+			x.calls = newClients(x.h.pool.tied.context)
+		}
+		x.h.call(from, e.Value, x.calls.context)
 		return true
 	}
 	err := x.Apply(now, e)
@@ -66,7 +75,7 @@ func (x *extension) promise(request life.Promised) {
 	// An actor that is stopping makes no further requests after its last save, so that needs no limit.
 	tooLate := h.muted.Load() && !x.Ending()
 	if handle == nil || tooLate {
-		h.lose(to.Kind, request, afterStop)
+		h.lose(to, request, afterStop)
 		return
 	}
 	h.pool.tally.posted.Add(1)
@@ -120,6 +129,25 @@ func (x *extension) ChildKind(number actors.Kind) (string, *life.Policy, error) 
 // Restarted implements life.Supervision.
 func (x *extension) Restarted(child actors.Address) { x.h.kinds[child.Kind].restarts.Inc() }
 
+// Killing implements life.Supervision.
+func (x *extension) Killing(kind actors.Kind, more int32) { x.h.kinds[kind].killed.Add(more) }
+
+// Return implements life.Seat.
+func (x *extension) Return(l life.Letter) {
+	x.h.asks.returned(l.Asker)
+	x.hold(delivery{x.address.ID, new(asking(l.Asker, l.Message))})
+}
+
+// Shed implements life.Seat.
+func (x *extension) Shed(m actors.Message) { x.h.lose(x.address, m, boxFull) }
+
+// cancelCalls follows the end of the Core.
+func (x *extension) cancelCalls() {
+	if x.calls != nil {
+		x.calls.cancel()
+	}
+}
+
 // Exceeded implements life.Supervision.
 func (x *extension) Exceeded(child actors.Address) {
 	x.h.crash(x.address, x.h.kinds[child.Kind].supervisor.escalate(child.ID))
@@ -149,6 +177,7 @@ func (x *extension) stopAtClose() {
 func (x *extension) retire(core actors.Core) actors.Core {
 	x.retired = core
 	x.h.asks.stopped(x.address)
+	x.cancelCalls()
 	return standIn{x}
 }
 
@@ -163,7 +192,7 @@ func (x *extension) hold(d delivery) {
 		x.h.intercept(x.address, c.Message)
 	case !nextLife:
 		x.h.dropDelivery(x.address.Kind, d, noActor)
-	case len(x.held) >= x.h.kinds[x.address.Kind].Mailbox && !d.exempt():
+	case len(x.held) >= x.h.kinds[x.address.Kind].mostHeld() && !d.exempt():
 		x.h.dropDelivery(x.address.Kind, d, boxFull)
 	default:
 		x.held = append(x.held, d)

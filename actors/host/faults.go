@@ -39,6 +39,14 @@ func (h *Host) panicked(value any, core actors.Core, who actors.Address, m actor
 	h.metrics.crashed(h.kinds[who.Kind].Name, panicSite, h.clock.now())
 	h.faults.report(value, "step", who)
 	h.abandon(who, core, m)
+	if hook := h.kinds[who.Kind].OnPanic; hook != nil {
+		defer func() {
+			if v := recover(); v != nil {
+				h.faults.report(v, "OnPanic", who)
+			}
+		}()
+		hook(who.ID, value)
+	}
 }
 
 // panicSite returns the function and line of the panic that is being recovered.

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math/bits"
 	"math/rand/v2"
+	"reflect"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -16,9 +17,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/port"
 	"github.com/kith-nearby/kith/internal/actor/transit"
-	"github.com/kith-nearby/kith/internal/work/throttle"
 )
 
 // Host runs the actors of one node.
@@ -38,8 +39,9 @@ type Host struct {
 	traits     [256]port.Traits // by number, also of kinds that are not registered
 	monitors   monitors
 
-	effects            [256]port.Handler // of Ports.Server, by kind
-	serverCalls, calls port.Limits       // of the actors with and without the trait EndsAtClose
+	effects     [256]port.Handler             // of Ports.Server, by kind
+	serverCalls port.Limits                   // of the actors with the trait EndsAtClose
+	calls       map[reflect.Type]*port.Limits // of the others, by handler
 
 	shards     []*shard // of all kinds
 	shardPIDs  []*actor.PID
@@ -50,7 +52,9 @@ type Host struct {
 	pulse      *pulse
 	alarms     alarms
 	faults     faults
-	losses     throttle.Lines[loss]
+	losses     losses
+	watchdog   watchdog
+	workers    workers
 	idle       idle
 
 	closing        atomic.Bool   // nothing more from outside
@@ -65,8 +69,8 @@ type Host struct {
 	closeErr       error
 }
 
-// Open starts a host for the given kinds of actor. reg and log may be nil. It fails on an
-// invalid cfg or Spec, and on metrics that reg already has.
+// Open starts a host for the given kinds of actor. reg may be nil, and a nil log is slog.Default().
+// It fails on an invalid cfg or Spec, and on metrics that reg already has.
 func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log *slog.Logger) (*Host, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("host: %w", err)
@@ -78,7 +82,7 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 		cfg.Now = time.Now
 	}
 	if log == nil {
-		log = slog.New(slog.DiscardHandler)
+		log = slog.Default()
 	}
 	h := &Host{
 		cfg: cfg, ports: ports, log: log, registry: reg,
@@ -94,9 +98,9 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 	h.monitors = monitors{lastRef: rand.Uint64() &^ placedRef, targets: edges{}, watchers: edges{}}
 	h.lones = &lones{h: h}
 	h.pool = newPool(h)
-	h.calls = port.Limits{Name: "call", Workers: cfg.LoadWorkers, Queue: cfg.LoadQueue, Timeout: cfg.LoadTimeout}
-	h.serverCalls = h.calls
-	h.serverCalls.Name = "load"
+	h.losses.recent, h.watchdog.warned, h.watchdog.h = map[loss]*unlogged{}, map[*kind]time.Time{}, h
+	h.serverCalls = port.Limits{Name: "load", Workers: cfg.LoadWorkers, Queue: cfg.LoadQueue, Timeout: cfg.LoadTimeout}
+	h.calls = ports.Services.limits(port.Limits{Name: "call", Workers: cfg.LoadWorkers, Queue: cfg.LoadQueue, Timeout: cfg.LoadTimeout, App: true})
 	h.connectServer()
 	h.pulse = newPulse(h)
 	if err := h.register(specs); err != nil {
@@ -224,7 +228,7 @@ func (h *Host) box(to actors.Address) (box *mailbox, high int) {
 		return &s.box, s.kind.high
 	}
 	if o := h.lones.find(to); o != nil {
-		return &o.box, o.box.limit / 2
+		return &o.box, o.kind.high
 	}
 	return nil, 0
 }
@@ -232,7 +236,7 @@ func (h *Host) box(to actors.Address) (box *mailbox, high int) {
 // Ask sends the message that question makes, as Send does, and returns what the actor replies.
 // ErrNoActor if there is none, ErrStopped if it ends without having answered,
 // ErrBusy if too many questions are open or a queue is full, ErrMessageType, ErrTooLarge,
-// ErrNoConnection, ErrClosed, or the error of ctx.
+// ErrNoConnection, ErrClosed, or the error of ctx. If an application's actor replies with an error, Ask returns that.
 //
 // If ctx cannot end and the mailbox of an application's actor is idle, the caller's goroutine
 // runs its turn.
@@ -260,7 +264,10 @@ func (h *Host) Ask(ctx context.Context, to actors.Address, question func(actors.
 			b.next.runOnce()
 		}
 	}
-	return h.await(ctx, q)
+	if h.traits[to.Kind].Private {
+		return h.await(ctx, q)
+	}
+	return life.Outcome(h.await(ctx, q))
 }
 
 func (h *Host) await(ctx context.Context, q *question) (any, error) {
@@ -331,121 +338,15 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// send posts d to the actor's mailbox. start: make the actor if there is none.
-func (h *Host) send(to actors.Address, d delivery, start bool) { _ = h.sendWith(nil, to, d, start) }
-
-// sendWith is send with a baton, which may be nil. Its errors are those of Post.
-func (h *Host) sendWith(b *baton, to actors.Address, d delivery, start bool) error {
-	if to.Node != 0 {
-		h.sendAway([]transit.Delivery{{To: to, Message: d.message(), Start: start}})
-		return nil
-	}
-	s := h.shardFor(to)
-	if s == nil {
-		return h.sendLone(b, to, d, start)
-	}
-	switch s.box.postWith(b, d, d.exempt()) {
-	case refused:
-		h.dropDelivery(to.Kind, d, boxFull)
-		return ErrBusy
-	case closed:
-		h.dropDelivery(to.Kind, d, afterStop)
-		return ErrClosed
-	default:
-		return nil
-	}
-}
-
-// find is place for Send and Ask.
-func (h *Host) find(to actors.Address) actors.Address {
-	if h.placers[to.Kind] == nil || h.traits[to.Kind].SelfAddressed || h.lones.find(to) != nil {
-		return to
-	}
-	return h.place(to)
-}
-
-// place returns the address to which a message goes. Messages from other nodes are not
-// placed, so nodes that disagree on an owner never pass a message back and forth.
-func (h *Host) place(to actors.Address) actors.Address {
-	if p := h.placers[to.Kind]; p != nil && to.Node == 0 {
-		to.Node = p.Owner(to.ID)
-	}
-	return to
-}
-
-// sendAway hands over what is for other nodes.
-func (h *Host) sendAway(all []transit.Delivery) {
-	if h.ports.Remote == nil {
-		for _, d := range all {
-			h.fail(d.To, &control{Message: d.Message}, noPort)
-		}
-		return
-	}
-	h.ports.Remote.Send(all)
-}
-
-func (h *Host) sendLone(b *baton, to actors.Address, d delivery, start bool) error {
-	k := h.kinds[to.Kind]
-	if k.broadcasts(to.ID) {
-		h.SendAll(to.Kind, d.msg)
-		return nil
-	}
-	if k == nil {
-		h.dropDelivery(to.Kind, d, noActor)
-		return nil
-	}
-	for {
-		o, added := h.lones.find(to), false
-		if o == nil && start {
-			if o, added = h.lones.findOrAdd(to); o == nil {
-				h.dropDelivery(to.Kind, d, afterStop)
-				return ErrClosed
-			}
-		}
-		if o == nil {
-			h.dropDelivery(to.Kind, d, noActor)
-			return nil
-		}
-		got := o.box.postWith(b, d, false)
-		if got == refused && d.exempt() {
-			got = o.box.post(d, true)
-		}
-		if added {
-			h.spawnLone(o)
-		}
-		switch got {
-		case accepted:
-			return nil
-		case refused:
-			h.dropDelivery(to.Kind, d, boxFull)
-			return ErrBusy
-		case closed: // it has just gone; its place is free, or taken by the next
-		}
-	}
-}
-
-// answer posts what an actor asked for to the same life of it.
-func (h *Host) answer(to port.Origin, m actors.Message) {
-	c := &control{Message: m, incarnation: to.Incarnation}
-	if h.shardFor(to.Address) != nil {
-		h.send(to.Address, delivery{to.ID, c}, false)
-		return
-	}
-	o := h.lones.find(to.Address)
-	if o == nil || o.box.post(delivery{to.ID, c}, true) == closed {
-		h.drop(staleFor, 1)
-	}
-}
-
 // apply does what a Core wants done, but for what its owner does itself: Send,
 // Start, Reply, Monitor, Demonitor, Timer, Stop, and the Calls of its extension.
 func (h *Host) apply(from port.Origin, e *actors.Effect) {
 	switch {
 	case e.Kind == actors.Call:
-		h.call(from, e.Value)
+		h.call(from, e.Value, nil)
 	case h.effects[e.Kind] != nil:
 		h.effects[e.Kind](from, e)
 	default:
-		h.lose(from.Kind, e.Value, noPort)
+		h.lose(from.Address, e.Value, noPort)
 	}
 }

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -191,13 +192,13 @@ func (h *Host) metric(t testing.TB, name string) (sum int) {
 func openKinds(cfg Config, ports Ports, factories map[actors.Kind]Factory, reg prometheus.Registerer, log *slog.Logger) (*Host, error) {
 	var specs []Spec
 	for _, kind := range slices.Sorted(maps.Keys(factories)) {
-		spec := Spec{Kind: kind, New: factories[kind], Broadcast: kind == protocol.RoomKind}
+		spec := Spec{Kind: kind, New: factories[kind], Broadcast: kind == protocol.RoomKind, Policy: Policy{Restart: Temporary}}
 		if kind == protocol.UserKind {
 			spec.Placement = Sharded
 		}
 		specs = append(specs, spec)
 	}
-	return Open(cfg, ports, specs, reg, log)
+	return Open(cfg, ports, specs, reg, cmp.Or(log, slog.New(slog.DiscardHandler)))
 }
 
 func newHost(t testing.TB, cfg Config, ports *fakePorts, factories map[actors.Kind]Factory) *Host {

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/port"
 )
 
@@ -34,6 +35,8 @@ const (
 	// OneForAll also stops the other children, the youngest first. It then restarts all that are
 	// not Temporary, the oldest first.
 	OneForAll
+	// RestForOne is OneForAll for the child that failed, and those that were spawned after it.
+	RestForOne
 )
 
 // Spec registers a kind of actor.
@@ -42,12 +45,16 @@ type Spec struct {
 	Name      string      // in metrics and logs; "" = Kind.String()
 	New       Factory
 	Placement Placement
-	// Mailbox bounds a mailbox, in messages. The excess is refused, and Admit waits from half
-	// of it. 0 = Config.Mailbox, or for a shard 1,048,576, with Admit at Config.HighWater.
+	// Mailbox makes the kind shed load: beyond this many messages in a mailbox, more are refused, and
+	// Admit waits from half of it. With 0, the senders are slowed from 1,048,576 on, and only messages
+	// from outside and from other nodes are refused; from 16,777,216 on, all are.
 	Mailbox int
 	Policy  Policy
 	// Strategy says which of an actor's children restart when one of them fails.
 	Strategy Strategy
+	// OnPanic receives the value of an actor's panic, which the log omits because it may contain a
+	// position. It runs in the actor's turn, where debug.Stack shows the panic, and must not block.
+	OnPanic func(id uint64, value any)
 
 	Placer    port.Placer // chooses the node for addresses without one; nil = this node
 	Broadcast bool        // ID 0 addresses all actors of the kind; Dedicated only
@@ -59,8 +66,8 @@ func (s *Spec) validate() error {
 		return errors.New("the constructor New is missing")
 	case s.Placement > Sharded:
 		return errors.New("the placement must be Dedicated or Sharded")
-	case s.Strategy > OneForAll:
-		return errors.New("the strategy must be OneForOne or OneForAll")
+	case s.Strategy > RestForOne:
+		return errors.New("the strategy must be OneForOne, OneForAll or RestForOne")
 	case s.Mailbox < 0:
 		return errors.New("the mailbox bound must not be negative")
 	case s.Broadcast && s.Placement == Sharded:
@@ -72,26 +79,28 @@ func (s *Spec) validate() error {
 // kind is a registered Spec and its running actors.
 type kind struct {
 	Spec
-	traits      port.Traits
-	shards      []*shard                 // nil unless Sharded
-	stripes     [lonesStripes]loneStripe // dedicated actors, by id
-	running     atomic.Int64             // dedicated actors
-	tally       tally                    // of dedicated mailboxes
-	queue       runQueue                 // of an application's dedicated mailboxes
-	supervisor  supervisor
-	high, limit int        // of a shard: where Admit waits, and where it refuses; 0 = never
-	mover       port.Mover // the Placer, if it is one
-	detours     detours
-	restarts    prometheus.Counter
+	h          *Host
+	traits     port.Traits
+	shards     []*shard     // nil unless Sharded
+	high       int          // where Admit waits
+	killed     atomic.Int32 // see life.Supervision
+	mover      port.Mover   // the Placer, if it is one
+	restarts   prometheus.Counter
+	bounds                              // of dedicated mailboxes
+	running    atomic.Int64             // dedicated actors
+	stripes    [lonesStripes]loneStripe // dedicated actors, by id
+	queue      runQueue
+	supervisor supervisor
+	detours    detours
 }
-
-// shardMailbox leaves room for bursts, since many actors share a shard.
-const shardMailbox = 1 << 20
 
 // register adds the kinds to a host that has not started yet.
 func (h *Host) register(specs []Spec) error {
 	for _, spec := range specs {
 		spec.Name = cmp.Or(spec.Name, h.kindName(spec.Kind))
+		if !h.traits[spec.Kind].Private {
+			spec.Policy = spec.Policy.WithDefaults()
+		}
 		if err := spec.validate(); err != nil {
 			return fmt.Errorf("kind %s: %w", spec.Name, err)
 		}
@@ -104,13 +113,10 @@ func (h *Host) register(specs []Spec) error {
 }
 
 func (h *Host) addKind(spec Spec) *kind {
-	k := &kind{Spec: spec, traits: h.traits[spec.Kind], queue: runQueue{dispatcher: &h.dispatcher}}
+	k := &kind{Spec: spec, h: h, traits: h.traits[spec.Kind], queue: runQueue{h: h}}
 	k.supervisor.init(h, k)
-	k.Mailbox = cmp.Or(spec.Mailbox, h.cfg.Mailbox)
+	k.setBounds(&h.cfg)
 	if k.Placement == Sharded {
-		if k.high = cmp.Or(spec.Mailbox, h.cfg.HighWater); !k.traits.Backpressure {
-			k.high, k.limit = cmp.Or(spec.Mailbox/2, h.cfg.HighWater), cmp.Or(spec.Mailbox, shardMailbox)
-		}
 		for n := range h.cfg.Shards {
 			k.shards = append(k.shards, newShard(h, k, n))
 		}
@@ -119,6 +125,30 @@ func (h *Host) addKind(spec Spec) *kind {
 	k.mover, _ = k.Placer.(port.Mover)
 	h.kinds[k.Kind], h.placers[k.Kind] = k, k.Placer
 	return k
+}
+
+func (k *kind) setBounds(cfg *Config) {
+	chosen := k.Mailbox
+	k.lossless, k.lean = chosen == 0 && !k.traits.Private, k.Placement == Dedicated
+	k.Mailbox = cmp.Or(chosen, cfg.Mailbox)
+	switch k.limit, k.high = k.Mailbox, k.Mailbox/2; {
+	case k.Placement == Dedicated:
+	case k.traits.Backpressure:
+		k.limit, k.high = 0, cmp.Or(chosen, cfg.HighWater)
+	default:
+		k.high = cmp.Or(chosen/2, cfg.HighWater)
+	}
+	if k.low = k.high / 2; k.lossless {
+		k.Mailbox, k.limit = life.Unbounded.Outside, life.Unbounded.Outside
+	}
+}
+
+// mostHeld bounds the messages that wait for an actor's next life. Its mailbox has accepted them.
+func (k *kind) mostHeld() int {
+	if k.lossless {
+		return life.Unbounded.Ceiling
+	}
+	return k.Mailbox
 }
 
 func (k *kind) address(id uint64) actors.Address { return actors.Address{Kind: k.Kind, ID: id} }

@@ -58,8 +58,8 @@ func (h *Host) spawnChild(k *kind, id uint64, now time.Time, birth *life.Birth) 
 	return k.New(id, now)
 }
 
-// exited reports the end of an actor, whose extension may be nil. Its owner must send the
-// returned signals behind the actor's own messages.
+// exited reports the end of an actor, whose extension may be nil. Its owner must have failed the
+// questions that it had in hand, and send the returned signals behind the actor's own messages.
 func (h *Host) exited(k *kind, id uint64, core actors.Core, why actors.ExitReason, x *extension) (signals []transit.Delivery) {
 	var parent actors.Address
 	var isChild, moved bool
@@ -70,11 +70,11 @@ func (h *Host) exited(k *kind, id uint64, core actors.Core, why actors.ExitReaso
 		if x.alarm != 0 {
 			h.alarms.remove(x.alarm - 1)
 		}
+		x.cancelCalls()
 		parent, isChild = x.Parent()
 		moved = x.moved
 	}
 	release(core)
-	h.asks.stopped(k.address(id))
 	if !h.closing.Load() {
 		if !isChild {
 			k.supervisor.exited(id, core, why)

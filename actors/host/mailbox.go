@@ -4,9 +4,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
 )
 
 // delivery is one message on its way to the actor with that id. The kind of
@@ -15,6 +15,12 @@ type delivery struct {
 	id  uint64
 	msg actors.Message
 }
+
+// A Step with many messages leaves them in packs.
+type (
+	pack   = scratch.Pack[actors.Message]
+	packed = scratch.Packed[actors.Message]
+)
 
 // chunk is a run of deliveries. It has one owner at a time: the actor that fills
 // it, a mailbox, the actor that works on it, a pool.
@@ -94,47 +100,69 @@ type outcome uint8
 
 const (
 	accepted outcome = iota
+	flooded          // accepted beyond the bound
 	refused          // full
 	closed           // the mailbox is closed for good
 )
 
-// mailbox is an actor's queue, for protoactor. It takes messages from the moment
-// it is made and runs its actor only after Start; holds no memory while empty;
-// and hands its actor whole chunks.
+// mailbox is an actor's queue. It takes messages from the moment it is made; holds no memory
+// while empty; and hands its actor whole chunks.
 type mailbox struct {
-	tally *tally
-	limit int  // 0 = none
-	low   int  // the gate opens when depth falls to it
-	lean  bool // begin with small chunks
-	depth atomic.Int64
-	gated atomic.Bool // gate may be set
-	baton baton       // belongs to the turn
+	*bounds
+	*process       // nil if workers run it
+	lone     *lone // its owner, if workers run it
+	depth    atomic.Int64
+	gated    atomic.Bool // gate may be set
 
 	mu         sync.Mutex
+	by         uint32 // the worker that ran its last turn and has posted all since; 0 = none
 	head, tail *chunk
-	system     []any
-	invoker    actor.MessageInvoker
-	starter    actor.Dispatcher // what Start makes the dispatcher
-	dispatcher actor.Dispatcher // nil = not started
+	gate       chan struct{} // closed when depth falls to low; nil = nobody waits
 	running    bool
 	suspended  bool
 	closing    bool // takes messages, hands out none
 	closed     bool
-	gate       chan struct{} // closed when depth falls to low; nil = nobody waits
 }
+
+// bounds is what the mailboxes of a kind's dedicated actors share. Each shard has its own.
+type bounds struct {
+	limit    int  // 0 = none
+	lossless bool // an application's actors may exceed limit
+	low      int  // the gate opens when depth falls to it
+	lean     bool // begin with small chunks
+	_        [64]byte
+	tally    tally // written far more often than the others
+}
+
+// admits says what becomes of n more messages for a mailbox with that depth. b may be nil.
+func (m *bounds) admits(b *baton, depth, n int) outcome {
+	switch {
+	case m.limit == 0 || depth+n <= m.limit:
+		return accepted
+	case m.lossless && b != nil && b.flood != nil && depth+n <= life.Unbounded.Ceiling:
+		return flooded
+	}
+	return refused
+}
+
+func (m *mailbox) overBound() bool { return m.limit > 0 && m.depth.Load() > int64(m.limit) }
 
 // post appends one delivery. force ignores the limit: for what is bounded
 // elsewhere, and must arrive.
 func (m *mailbox) post(d delivery, force bool) outcome { return m.postWith(nil, d, force) }
 
-// postWith is post by a goroutine that is about to be idle, see baton. b may be nil.
+// postWith is post with a baton, which may be nil.
 func (m *mailbox) postWith(b *baton, d delivery, force bool) outcome {
 	m.mu.Lock()
-	if m.closed {
+	got := m.admits(b, int(m.depth.Load()), 1)
+	switch {
+	case m.closed:
 		m.mu.Unlock()
 		return closed
-	}
-	if m.limit > 0 && !force && m.depth.Load() >= int64(m.limit) {
+	case got == accepted:
+	case force || d.exempt():
+		got = accepted
+	case got == refused:
 		m.mu.Unlock()
 		return refused
 	}
@@ -144,7 +172,26 @@ func (m *mailbox) postWith(b *baton, d delivery, force bool) outcome {
 	m.tail.add(d)
 	m.posted(1)
 	m.unlockAndPass(b)
-	return accepted
+	return got
+}
+
+// postRun appends all of a run of plain messages for one actor, or none.
+func (m *mailbox) postRun(b *baton, run []packed) outcome {
+	m.mu.Lock()
+	got := m.admits(b, int(m.depth.Load()), len(run))
+	if m.closed || got == refused {
+		m.mu.Unlock()
+		return refused
+	}
+	for i := range run {
+		if m.tail == nil || m.tail.full() {
+			m.link(newChunk(m.nextSize()))
+		}
+		m.tail.add(delivery{run[i].ID, run[i].Message})
+	}
+	m.posted(len(run))
+	m.unlockAndPass(b)
+	return got
 }
 
 // postChunk appends all deliveries of c and returns an empty chunk to fill next,
@@ -195,7 +242,10 @@ func (m *mailbox) posted(n int) {
 func (m *mailbox) unlockAndWake() { m.unlockAndPass(nil) }
 
 func (m *mailbox) unlockAndPass(b *baton) {
-	wake := m.dispatcher != nil && !m.running && m.runnable()
+	if m.by != 0 && m.by != b.workerID() {
+		m.by = 0
+	}
+	wake := !m.running && m.runnable()
 	if wake {
 		m.running = true
 	}
@@ -206,7 +256,11 @@ func (m *mailbox) unlockAndPass(b *baton) {
 }
 
 func (m *mailbox) runnable() bool {
-	return len(m.system) > 0 || (m.head != nil && !m.suspended && !m.closing)
+	hasWork := m.head != nil && !m.suspended && !m.closing
+	if m.process == nil {
+		return hasWork
+	}
+	return m.dispatcher != nil && (hasWork || len(m.system) > 0)
 }
 
 // settle says that n deliveries have been handled, and that the actor's own
@@ -294,56 +348,33 @@ func (m *mailbox) take() (system any, work *chunk) {
 		}
 		return system, nil
 	}
-	work = m.head
-	if m.head = work.next; m.head == nil {
+	return nil, m.unlink()
+}
+
+// takeFor is take by a worker. own says that no other has posted or run since this one did.
+// Unless the worker proceeds, it only learns whether more is to do.
+func (m *mailbox) takeFor(worker uint32, proceeds bool) (work *chunk, own, more bool) {
+	m.mu.Lock()
+	if m.running = m.runnable(); m.running && proceeds {
+		work, own, m.by = m.unlink(), m.by == worker, worker
+	}
+	more = m.running
+	m.mu.Unlock()
+	return work, own, more
+}
+
+func (m *mailbox) unlink() (first *chunk) {
+	first = m.head
+	if m.head = first.next; m.head == nil {
 		m.tail = nil
 	}
-	work.next = nil
-	return nil, work
+	first.next = nil
+	return first
 }
 
-func (m *mailbox) handleSystem(msg any) {
-	switch msg.(type) {
-	case *actor.SuspendMailbox:
-		m.suspend(true)
-	case *actor.ResumeMailbox:
-		m.suspend(false)
-	default:
-		m.invoker.InvokeSystemMessage(msg)
-	}
-}
-
+// suspend stops or resumes the handing out of deliveries.
 func (m *mailbox) suspend(on bool) {
 	m.mu.Lock()
-	defer m.mu.Unlock()
 	m.suspended = on
-}
-
-// PostUserMessage is protoactor's way in, which nobody has: the host keeps the
-// PIDs to itself, and posts with post and postChunk.
-func (m *mailbox) PostUserMessage(any) {}
-
-// PostSystemMessage queues a message that overtakes all deliveries.
-func (m *mailbox) PostSystemMessage(message any) {
-	m.mu.Lock()
-	m.system = append(m.system, message)
 	m.unlockAndWake()
 }
-
-// RegisterHandlers keeps what Start will run.
-func (m *mailbox) RegisterHandlers(invoker actor.MessageInvoker, dispatcher actor.Dispatcher) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.invoker, m.starter = invoker, dispatcher
-}
-
-// Start lets the actor run. Before it, posting only queues: protoactor makes an
-// actor known before its mailbox can run it.
-func (m *mailbox) Start() {
-	m.mu.Lock()
-	m.dispatcher = m.starter
-	m.unlockAndWake()
-}
-
-// UserMessageCount is the number of deliveries posted and not yet handled.
-func (m *mailbox) UserMessageCount() int { return int(m.depth.Load()) }

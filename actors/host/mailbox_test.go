@@ -46,7 +46,7 @@ func (h *held) run() {
 func TestH4_MailboxKeepsOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var got []uint64
-		m := &mailbox{tally: new(tally), lean: rapid.Bool().Draw(t, "lean")}
+		m := &mailbox{process: new(process), bounds: &bounds{lean: rapid.Bool().Draw(t, "lean")}}
 		in := &invoker{user: func(c *chunk) {
 			for _, d := range c.items[:c.n] {
 				got = append(got, d.id)
@@ -98,7 +98,7 @@ func TestH4_MailboxKeepsOrder(t *testing.T) {
 // TestH1_MailboxIsStartGated: protoactor makes an actor known before its mailbox
 // can run. What is posted before waits; nobody panics, nothing is stuck.
 func TestH1_MailboxIsStartGated(t *testing.T) {
-	m := &mailbox{tally: new(tally)}
+	m := &mailbox{process: new(process), bounds: new(bounds)}
 	require.Equal(t, accepted, m.post(delivery{id: 1}, false))
 	m.PostSystemMessage("started")
 	d := &held{}
@@ -140,7 +140,7 @@ func TestH1_SpawnStorm(t *testing.T) {
 }
 
 func TestH7_MailboxSuspends(t *testing.T) {
-	m := &mailbox{tally: new(tally)}
+	m := &mailbox{process: new(process), bounds: new(bounds)}
 	d := &held{}
 	taken := 0
 	m.RegisterHandlers(&invoker{user: func(*chunk) { taken++ }}, d)

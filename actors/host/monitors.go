@@ -2,6 +2,7 @@ package host
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/transit"
@@ -12,6 +13,7 @@ import (
 // the turn of its actor. The watcher's end decides whether a Down is delivered, so a
 // duplicate or outdated one is harmless. An entry lasts no longer than either actor.
 type monitors struct {
+	used     atomic.Bool // there has been one, so the end of an actor needs the lock
 	mu       sync.Mutex
 	lastRef  uint64
 	targets  edges       // by local watcher
@@ -103,6 +105,7 @@ func (h *Host) beginMonitor(watcher, given actors.Address) (target actors.Addres
 	if target != given {
 		watch.Ref |= placedRef
 	}
+	m.used.Store(true)
 	m.targets.add(watcher, target, watch.Ref)
 	switch {
 	case h.kinds[target.Kind].broadcasts(target.ID):
@@ -141,6 +144,7 @@ func (m *monitors) attach(w *watch) {
 	if w.Cancel {
 		m.watchers.remove(w.target, w.Watcher, w.Ref)
 	} else {
+		m.used.Store(true)
 		m.watchers.add(w.target, w.Watcher, w.Ref)
 	}
 }
@@ -150,6 +154,7 @@ func (m *monitors) missed(w *watch) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if w.Starting {
+		m.used.Store(true)
 		m.watchers.add(w.target, w.Watcher, w.Ref)
 	} else {
 		m.watchers.remove(w.target, w.Watcher, w.Ref) // if it was announced, and the actor did not start
@@ -166,6 +171,9 @@ func (m *monitors) consume(watcher actors.Address, d *actors.Down) bool {
 
 // exited removes an actor, and returns the signals for its watchers and its targets.
 func (m *monitors) exited(who actors.Address, why actors.ExitReason, moved bool) (signals []transit.Delivery) {
+	if !m.used.Load() {
+		return nil
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for watcher, ref := range m.watchers[who] {

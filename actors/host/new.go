@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/actor/life"
 )
 
 // New starts a host for these kinds of actor, with the defaults of a node. It logs to slog.Default().
@@ -14,5 +13,5 @@ func New(kinds ...Spec) (*Host, error) { return Open(Default(), Ports{}, kinds, 
 // Ask sends a request to a running actor, and waits for its answer. It returns the error with which
 // the actor has replied, or one of those of Host.Ask.
 func Ask[A any](ctx context.Context, h *Host, to actors.Address, q actors.Query[A]) (A, error) {
-	return q.Answer(life.Outcome(h.Ask(ctx, to, func(actors.Ask) actors.Message { return q })))
+	return q.Answer(h.Ask(ctx, to, func(actors.Ask) actors.Message { return q }))
 }

@@ -20,7 +20,8 @@ type pool struct {
 	mu    sync.Mutex
 	lanes map[port.Lane]*lane // at most one per service and kind
 	// The requests of the Server's actors end when the host begins to close; an application's finish.
-	server, app clients
+	server, app *clients
+	tied        *clients // the parent of all that end with their actors
 }
 
 // clients is the state that the lanes of some actors share.
@@ -31,10 +32,10 @@ type clients struct {
 }
 
 func (p *pool) clientsOf(of *port.Limits) *clients {
-	if of == &p.h.calls {
-		return &p.app
+	if of.App {
+		return p.app
 	}
-	return &p.server
+	return p.server
 }
 
 type lane struct {
@@ -48,10 +49,13 @@ var (
 )
 
 func newPool(h *Host) *pool {
-	p := &pool{h: h, lanes: map[port.Lane]*lane{}}
-	p.server.context, p.server.cancel = context.WithCancel(context.Background())
-	p.app.context, p.app.cancel = context.WithCancel(context.Background())
-	return p
+	root := context.Background()
+	return &pool{h: h, lanes: map[port.Lane]*lane{}, server: newClients(root), app: newClients(root), tied: newClients(root)}
+}
+
+func newClients(parent context.Context) *clients {
+	ctx, cancel := context.WithCancel(parent)
+	return &clients{context: ctx, cancel: cancel}
 }
 
 // submit runs j now or in its turn, or answers at once that the lane is full and returns
@@ -77,7 +81,7 @@ func (p *pool) enter(key port.Lane, j port.Job) error {
 		p.lanes[key] = l
 	}
 	switch {
-	case p.clientsOf(key.Limits).closed || key.Limits == &p.h.calls && p.h.muted.Load():
+	case p.clientsOf(key.Limits).closed || key.Limits.App && p.h.muted.Load():
 		return ErrClosed
 	case l.busy < key.Limits.Workers:
 		l.busy++
@@ -131,11 +135,11 @@ func (p *pool) finish(j port.Job, answer actors.Message) {
 
 // refuse counts a job that comes too late, and logs it if it is an application's.
 func (p *pool) refuse(key port.Lane, j port.Job) {
-	if key.Limits != &p.h.calls {
+	if !key.Limits.App {
 		p.forget(1)
 		return
 	}
-	p.h.lose(j.From.Kind, j.Fail(ErrClosed).(*actors.Result).Request, afterStop)
+	p.h.lose(j.From.Address, j.Fail(ErrClosed).(*actors.Result).Request, afterStop)
 	p.tally.done.Add(1)
 	p.h.idle.signal()
 }

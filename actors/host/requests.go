@@ -38,7 +38,7 @@ func (a *attempt) answered(r reply) transit.Delivery {
 func (x *extension) Ask(request *life.Attempt) {
 	h, a := x.h, x.newAttempt(request)
 	if request.Ask = 0; h.muted.Load() {
-		h.lose(x.address.Kind, request.Message, afterStop)
+		h.lose(x.address, request.Message, afterStop)
 		return
 	}
 	to, m, err := x.receiver(a)
@@ -154,7 +154,7 @@ func (h *Host) reply(out *actors.Outbox, e *actors.Effect) (_ transit.Delivery, 
 	switch q := h.asks.withdraw(e.Ask); {
 	case q == nil:
 		if !h.traits[out.Self.Kind].Fleeting && h.asks.foreign(e.Ask) {
-			h.lose(out.Self.Kind, e.Value, noQuestion)
+			h.lose(out.Self, e.Value, noQuestion)
 		}
 	case q.attempt != nil:
 		q.attempt.replied = true

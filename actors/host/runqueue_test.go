@@ -4,24 +4,27 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/actors"
 )
 
 func TestRunQueue_BlockedMailboxesDelayNoOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		workers := newDispatcher(2, t.Context().Done())
-		q := &runQueue{dispatcher: &workers}
+		h := openToys(t, Spec{Kind: toyKind}, Ports{})
+		q := &h.kinds[toyKind].queue
 		const n = 3 * keepBacklog
 		var runs [n]atomic.Int32
 		for i := range n {
-			q.Schedule(func() {
+			h.Start(toyAddress(uint64(i)), effects(func(*actors.Outbox) {
 				if runs[i].Add(1); i%(workerRuns+1) < 3 {
 					<-t.Context().Done()
 				}
-			})
+			}))
 		}
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		for i := range runs {
 			require.EqualValues(t, 1, runs[i].Load(), i)
 		}

@@ -1,8 +1,6 @@
 package host
 
 import (
-	"time"
-
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
 )
@@ -12,6 +10,7 @@ type shardSeat struct {
 	extension
 	shard *shard
 	index uint32 // of its record
+	keeps bool   // it has left a question unanswered
 }
 
 // seat returns the seat of the actor with record i, and creates it if necessary.
@@ -21,7 +20,7 @@ func (s *shard) seat(i uint32) *shardSeat {
 	}
 	x := &shardSeat{shard: s, index: i}
 	x.h, x.address, x.box, x.sender = s.h, s.kind.address(s.directory.at(i).id), &s.box, s
-	x.Init(x, x.address, s.kind.Strategy == OneForAll)
+	x.Init(x, x.address, life.Strategy(s.kind.Strategy))
 	if s.seats == nil {
 		s.seats = map[uint32]*shardSeat{}
 	}
@@ -53,6 +52,13 @@ func (s *shard) extended(i uint32, id uint64, c *control) bool {
 	return false
 }
 
+// obeyKill ends the actor with that id if its parent has killed it.
+func (s *shard) obeyKill(id uint64) {
+	if i, r := s.directory.find(id); r != nil && s.seats[i] != nil {
+		s.seats[i].ObeyKill()
+	}
+}
+
 func (s *shard) stopAtClose() {
 	s.each(func(i uint32, r *record) {
 		if _, hooked := r.core.(actors.Stopper); hooked || s.seats[i] != nil {
@@ -63,7 +69,10 @@ func (s *shard) stopAtClose() {
 
 func (x *shardSeat) record() *record { return x.shard.directory.at(x.index) }
 
-func (x *shardSeat) Step(m actors.Message) { x.shard.step(x.index, x.record(), m) }
+func (x *shardSeat) Step(l life.Letter) {
+	x.shard.out.Asker = l.Asker
+	x.shard.step(x.index, x.record(), l.Message)
+}
 
 func (x *shardSeat) RunStopHook() {
 	if hook, ok := x.record().core.(actors.Stopper); ok && !x.h.hookless.Load() {
@@ -79,6 +88,9 @@ func (x *shardSeat) Retire() {
 func (x *shardSeat) Exit(why actors.ExitReason, moved bool) {
 	x.moved = moved
 	delete(x.shard.seats, x.index)
+	if x.keeps {
+		x.h.asks.stopped(x.address)
+	}
 	x.shard.remove(x.index, why, &x.extension)
 	for _, d := range x.held {
 		x.shard.deliver(d, 0)
@@ -88,23 +100,19 @@ func (x *shardSeat) Exit(why actors.ExitReason, moved bool) {
 // loneSeat is the life.Runtime of a dedicated actor.
 type loneSeat struct {
 	extension
-	lone *lone
-
-	// These are valid during one delivery.
-	now   time.Time
-	out   *actors.Outbox
-	baton *baton // for the next message that it sends; may be nil
+	lone   *lone
+	worker *worker // of the current turn
 }
 
-// seated returns the actor's seat for the current delivery, and creates it if necessary.
-func (o *lone) seated(now time.Time, out *actors.Outbox) *loneSeat {
+// seated returns the actor's seat for the current turn, and creates it if necessary.
+func (o *lone) seated(w *worker) *loneSeat {
 	if o.seat == nil {
 		x := &loneSeat{lone: o}
-		x.h, x.address, x.box, x.sender = o.h, o.Address, &o.box, x
-		x.Init(x, x.address, o.h.kinds[o.Kind].Strategy == OneForAll)
+		x.h, x.address, x.box, x.sender = w.h, o.Address, &o.box, x
+		x.Init(x, x.address, life.Strategy(o.kind.Strategy))
 		o.seat = x
 	}
-	o.seat.now, o.seat.out = now, out
+	o.seat.worker = w
 	return o.seat
 }
 
@@ -117,17 +125,17 @@ func (o *lone) extension() *extension {
 }
 
 // extended handles a control that is for the actor's extension, and reports whether c was one.
-func (o *lone) extended(now time.Time, c *control, out *actors.Outbox) bool {
+func (o *lone) extended(w *worker, c *control) bool {
 	x := o.extension()
 	if signal, ok := x.signalOf(c); ok {
 		if x != nil || c.start {
-			o.seated(now, out).Receive(now, signal)
+			o.seated(w).Receive(w.beginStep(), signal)
 		}
 		return true
 	}
 	if _, closes := c.Message.(stopAtClose); closes {
 		if _, hooked := o.core.(actors.Stopper); hooked || x != nil {
-			o.seated(now, out).stopAtClose()
+			o.seated(w).stopAtClose()
 		}
 		return true
 	}
@@ -138,21 +146,16 @@ func (o *lone) extended(now time.Time, c *control, out *actors.Outbox) bool {
 	return false
 }
 
-func (x *loneSeat) send(to actors.Address, m actors.Message, start bool) {
-	_ = x.h.sendWith(x.baton, to, delivery{to.ID, m}, start)
-}
+func (x *loneSeat) send(to actors.Address, m actors.Message, start bool) { x.worker.send(to, m, start) }
 
-func (x *loneSeat) Step(m actors.Message) {
-	// More Steps may follow this one, so it must not keep another mailbox waiting for the baton.
-	if _, answer := m.(*actors.Result); !answer {
-		x.lone.last = false
-	}
-	x.lone.step(x.lone.core, x.now, m, x.out)
+func (x *loneSeat) Step(l life.Letter) {
+	x.worker.out.Asker = l.Asker
+	x.lone.step(x.worker, x.lone.core, l.Message)
 }
 
 func (x *loneSeat) RunStopHook() {
 	if hook, ok := x.lone.core.(actors.Stopper); ok && !x.h.hookless.Load() {
-		x.lone.step(stopHook{hook}, x.now, nil, x.out)
+		x.lone.step(x.worker, stopHook{hook}, nil)
 	}
 }
 

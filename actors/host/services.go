@@ -1,11 +1,13 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"reflect"
 	"slices"
+	"time"
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/port"
@@ -20,6 +22,7 @@ var ErrNoService = errors.New("no service handles this request")
 type Services struct {
 	byType     map[reflect.Type]service
 	interfaces []reflect.Type // those among the keys of byType, in order
+	tied       bool           // a handler has CallOptions.EndsWithActor
 }
 
 // service has either cast or call.
@@ -27,13 +30,31 @@ type service struct {
 	request reflect.Type
 	cast    func(request any)
 	call    func(ctx context.Context, request any) (any, error)
+	options CallOptions
 }
 
-// HandleCall registers a handler that may block until ctx ends. It runs on up to Config.LoadWorkers
-// workers of its own, in no particular order. The caller receives one *actors.Result, also
-// if the handler panics or the queue is full. Host.Close waits for it. It panics if R already has a handler.
-func HandleCall[R, V any](s *Services, handle func(ctx context.Context, request R) (V, error)) {
-	s.add(reflect.TypeFor[R](), service{call: func(ctx context.Context, r any) (any, error) { return handle(ctx, r.(R)) }})
+// CallOptions are the settings of one handler of HandleCall.
+type CallOptions struct {
+	Timeout time.Duration // of one call; 0 = Config.LoadTimeout, by default 10 s
+	Workers int           // how many calls run at a time; 0 = Config.LoadWorkers, by default 16
+	// EndsWithActor cancels a call when its actor ends, or when Close has waited for
+	// Config.CloseWait. Otherwise it runs on, as a write should.
+	EndsWithActor bool
+}
+
+// HandleCall registers a handler that may block until ctx ends. It runs on workers of its own, in no
+// particular order. The caller receives one *actors.Result, also if the handler panics or the queue is
+// full. Host.Close waits for it. It panics if R already has a handler, or if there are several options or negative ones.
+func HandleCall[R, V any](s *Services, handle func(ctx context.Context, request R) (V, error), options ...CallOptions) {
+	handler := service{call: func(ctx context.Context, r any) (any, error) { return handle(ctx, r.(R)) }}
+	if len(options) > 0 {
+		handler.options = options[0]
+	}
+	if len(options) > 1 || handler.options.Timeout < 0 || handler.options.Workers < 0 {
+		panic(fmt.Sprintf("host: give the handler of %v one CallOptions, without negative values", reflect.TypeFor[R]()))
+	}
+	s.tied = s.tied || handler.options.EndsWithActor
+	s.add(reflect.TypeFor[R](), handler)
 }
 
 // HandleCast registers a handler that never blocks and sends no Result. It runs in the
@@ -71,25 +92,57 @@ func (s *Services) find(request any) service {
 	return service{}
 }
 
-func (h *Host) call(from port.Origin, request any) {
+func (s *Services) endsWithActor(request any) bool {
+	return s != nil && s.tied && s.find(request).options.EndsWithActor
+}
+
+// limits returns those of each handler for the calls of an application's actors.
+func (s *Services) limits(defaults port.Limits) map[reflect.Type]*port.Limits {
+	all := map[reflect.Type]*port.Limits{}
+	if s == nil {
+		return all
+	}
+	for request, handler := range s.byType {
+		l := defaults
+		l.Timeout, l.Workers = cmp.Or(handler.options.Timeout, l.Timeout), cmp.Or(handler.options.Workers, l.Workers)
+		all[request] = &l
+	}
+	return all
+}
+
+// call passes a request to its handler. If actor is not nil, the call ends with it.
+func (h *Host) call(from port.Origin, request any, actor context.Context) {
 	switch s := h.ports.Services.find(request); {
 	case s.cast != nil:
 		s.cast(request)
 	case s.call != nil:
-		lane := port.Lane{Limits: &h.calls, Service: s.request}
+		lane := port.Lane{Limits: h.calls[s.request], Service: s.request}
 		if h.traits[from.Kind].EndsAtClose {
 			lane.Limits = &h.serverCalls
 		}
 		run := func(ctx context.Context) actors.Message {
-			value, err := s.call(ctx, request)
+			value, err := s.callUntil(ctx, actor, request)
 			return &actors.Result{Request: request, Value: value, Err: err}
 		}
 		fail := func(err error) actors.Message { return &actors.Result{Request: request, Err: err} }
 		h.submit(lane, port.Job{From: from, Run: run, Fail: fail})
 	default:
-		h.lose(from.Kind, request, noPort)
+		h.lose(from.Address, request, noPort)
 		h.answer(from, &actors.Result{Request: request, Err: ErrNoService})
 	}
+}
+
+func (s service) callUntil(ctx, actor context.Context, request any) (any, error) {
+	if actor == nil {
+		return s.call(ctx, request)
+	}
+	if err := actor.Err(); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(actor, cancel)()
+	return s.call(ctx, request)
 }
 
 // submit passes a job to the pool, and counts it if its lane is full.

@@ -3,7 +3,6 @@ package host
 import (
 	"math"
 	"reflect"
-	"runtime"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/port"
 	"github.com/kith-nearby/kith/internal/actor/scratch"
-	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
 // shard is one protoactor actor that runs many Cores of one kind, as a scheduler of
@@ -28,11 +26,18 @@ type shard struct {
 	directory directory
 	wheel     timingWheel
 	rounds    []*round
-	local     backlog            // what its Cores send to each other
-	reported  int                // length of local that box knows
-	away      []*chunk           // what they send to others, by place; nil = nothing
-	touched   []int              // places that have a chunk in away
-	beyond    []transit.Delivery // what they send to other nodes
+	local     backlog     // what its Cores send to each other
+	reported  int         // length of local that box knows
+	away      []*chunk    // what they send to others, by place; nil = nothing
+	touched   []int       // places that have a chunk in away
+	beyond    remoteBatch // what they send to other nodes
+	starting  int         // the route that holds a start which has not left, see leaveBy
+	starts    bool        // local may hold a start of an application's actor
+	through   baton       // for what they send to dedicated actors
+	flood     flood
+	watches   startWatches
+	probe     *probe    // nil unless the kind is an application's
+	probed    time.Time // when it last advanced
 	out       actors.Outbox
 	clock     stepClock
 	senders   stepClock // of the shard that holds the baton for this one
@@ -70,8 +75,10 @@ func newShard(h *Host, k *kind, number int) *shard {
 	s := &shard{h: h, kind: k, number: number, place: len(h.shards) + number, ended: make(chan struct{})}
 	s.out.Self.Kind, s.out.LastID = k.Kind, firstID()
 	s.out.Shared = new(scratch.Shared)
-	s.box.tally = new(tally)
-	s.box.limit, s.box.low = k.limit, k.high/2
+	s.box.bounds, s.box.process = &bounds{limit: k.limit, lossless: k.lossless, low: k.low}, new(process)
+	if s.through.passive = true; !k.traits.Private {
+		s.through.flood, s.flood.sender, s.probe = &s.flood, &s.out.Self, &probe{watchdog: &h.watchdog}
+	}
 	s.due.Store(never)
 	return s
 }
@@ -103,7 +110,8 @@ func (s *shard) turn(c *chunk) {
 	for _, d := range outdated {
 		s.deliver(delivery{d.To.ID, d.Message}, 0)
 	}
-	handled := s.wakeDue()
+	handled := s.drainStarts()
+	handled += s.wakeDue()
 	for some := range slices.Chunk(c.items[:c.n], deliveryRun) {
 		s.deliverAll(some)
 		handled += len(some) + s.drain(len(some)*localPerDelivery)
@@ -118,7 +126,14 @@ func (s *shard) turn(c *chunk) {
 	s.publish()
 	more := s.local.len() - s.reported
 	s.reported += more
+	if s.probe != nil {
+		s.probe.rest()
+		s.probed = time.Time{}
+	}
 	s.box.settle(done, more)
+	if s.flood.added > 0 {
+		s.h.slowDown(&s.flood, &s.box, handled)
+	}
 	s.h.idle.signal()
 }
 
@@ -194,21 +209,44 @@ func (s *shard) sweepWith(m actors.Message, pace uint64, grouped bool) {
 	r.begin(s.directory.used, s.tick, pace)
 }
 
+// drain ends early once it has added to a flood, so that the shard pauses soon.
 func (s *shard) drain(most int) (handled int) {
 	for handled < most && s.local.len() > 0 {
-		some := s.batch[:min(most-handled, s.local.len(), deliveryRun)]
-		for i := range some {
-			some[i] = s.local.pop()
+		if handled += s.drainRun(most - handled); s.flood.added > 0 {
+			break
 		}
-		s.deliverAll(some)
-		clear(some)
-		handled += len(some)
 	}
 	return handled
 }
 
+// drainStarts delivers the starts of earlier turns. The next chunk may hold a message from somebody
+// who has learnt the address of such an actor.
+func (s *shard) drainStarts() (handled int) {
+	if !s.starts {
+		return 0
+	}
+	s.starts = false
+	for earlier := s.local.len(); handled < earlier; {
+		handled += s.drainRun(earlier - handled)
+	}
+	return handled
+}
+
+func (s *shard) drainRun(most int) (handled int) {
+	some := s.batch[:min(most, s.local.len(), deliveryRun)]
+	for i := range some {
+		some[i] = s.local.pop()
+	}
+	s.deliverAll(some)
+	clear(some)
+	return len(some)
+}
+
 // deliver spares the search for the actor if guess is its record. Any other guess is ignored.
 func (s *shard) deliver(d delivery, guess candidate) {
+	if len(s.seats) > 0 && s.kind.killed.Load() > 0 {
+		s.obeyKill(d.id)
+	}
 	if c, ok := d.msg.(*control); ok {
 		s.control(d.id, c)
 		return
@@ -221,7 +259,7 @@ func (s *shard) deliver(d delivery, guess candidate) {
 		i, r = s.directory.find(d.id)
 	}
 	if r == nil {
-		s.h.lose(s.kind.Kind, d.msg, noActor)
+		s.h.lose(s.kind.address(d.id), d.msg, noActor)
 		return
 	}
 	s.step(i, r, d.msg)
@@ -295,7 +333,9 @@ func (s *shard) stepAs(core actors.Core, i uint32, r *record, m actors.Message) 
 	ends, why := s.run(core, i, r, m)
 	if s.out.Asker != 0 {
 		s.h.asks.handed(s.out.Asker)
-		s.out.Asker = 0
+		if s.out.Asker = 0; s.probe != nil {
+			s.seat(i).keeps = true
+		}
 	}
 	s.out.Reset()
 	if cap(s.out.Effects) > keepEffects {
@@ -320,145 +360,25 @@ func (s *shard) run(core actors.Core, i uint32, r *record, m actors.Message) (en
 		}
 	}()
 	s.out.Self.ID = r.id
-	core.Step(s.clock.next(), m, &s.out)
+	now := s.clock.next()
+	if s.probe != nil {
+		m = s.beginAppStep(i, now, m)
+	}
+	core.Step(now, m, &s.out)
 	return s.apply(i, r)
 }
 
-func (s *shard) apply(i uint32, r *record) (ends bool, why actors.ExitReason) {
-	var watches startWatches
-	for k := range s.out.Effects {
-		switch e := &s.out.Effects[k]; e.Kind {
-		case actors.Send, actors.Start:
-			if s.h.mutes(s.kind.Kind, e) {
-				continue
-			}
-			to, m := s.h.place(e.To), e.Message
-			if to.Node != e.To.Node {
-				to = s.extension(i).place(to, e.To)
-			}
-			if e.Tracked {
-				m = track(s.origin(r), e)
-			}
-			if e.Kind == actors.Start && !s.kind.traits.Plain {
-				watches.start(s.h, s, s.kind.address(r.id), to, m, s.out.Effects[k:])
-			} else {
-				s.send(to, m, e.Kind == actors.Start)
-			}
-		case actors.Reply:
-			if d, ok := s.h.reply(&s.out, e); ok {
-				s.send(d.To, d.Message, false)
-			}
-		case actors.Monitor, actors.Demonitor:
-			if d, ok := s.h.monitor(s.kind.address(r.id), e); ok {
-				s.send(d.To, d.Message, false)
-			}
-		case actors.Timer:
-			s.wheel.Arm(i, s.h.clock.due(e.At, s.clock.now))
-		case actors.Stop:
-			return true, actors.Stopped
-		default:
-			if handle := s.h.effects[e.Kind]; handle != nil { // Host.apply does the same, at the cost of a call
-				handle(s.origin(r), e)
-				continue
-			}
-			if e.Kind != actors.Call || !s.h.extends(s.kind.Kind, e.Value) {
-				s.h.apply(s.origin(r), e)
-				continue
-			}
-			x := s.seat(i)
-			if !x.call(s.clock.now, e) {
-				return true, actors.Panicked
-			}
-			ends = x.Unsettled()
-		}
+// beginAppStep does what only the Steps of an application need, and returns the message for the Core.
+func (s *shard) beginAppStep(i uint32, now time.Time, m actors.Message) actors.Message {
+	if now != s.probed { // any new reading counts, so Equal is not needed
+		s.probed = now
+		s.probe.advance()
 	}
-	return ends, leaving
-}
-
-func (s *shard) origin(r *record) port.Origin {
-	return port.Origin{Address: s.kind.address(r.id), Incarnation: r.incarnation}
-}
-
-func (s *shard) send(to actors.Address, m actors.Message, start bool) {
-	if to.Node != 0 {
-		s.beyond = append(s.beyond, transit.Delivery{To: to, Message: m, Start: start})
-		return
+	s.probe.handles(s.kind, m)
+	if s.out.Packs = true; s.out.Asker != 0 && s.seats[i] != nil && s.seats[i].keeps {
+		return life.Mark(m, &s.out)
 	}
-	m = starting(m, start)
-	other := s.h.shardFor(to)
-	switch {
-	case other == nil:
-		_ = s.h.sendLone(nil, to, delivery{to.ID, m}, start)
-		return
-	case other.kind.limit > 0 && s.fills(other) && !(delivery{to.ID, m}).exempt():
-		s.h.dropDelivery(to.Kind, delivery{to.ID, m}, boxFull)
-		return
-	case other == s:
-		s.local.push(delivery{to.ID, m})
-		return
-	}
-	c := s.away[other.place]
-	if c == nil {
-		c = newChunk(largest)
-		s.away[other.place], s.touched = c, append(s.touched, other.place)
-	}
-	if c.add(delivery{to.ID, m}); c.full() {
-		if s.flush(nil, other.place); s.away[other.place] == nil {
-			s.away[other.place] = newChunk(largest)
-		}
-		// The shards of one kind can occupy all processors, while another kind's queue only grows.
-		if other.kind != s.kind && other.box.depth.Load() > yieldDepth {
-			runtime.Gosched()
-		}
-	}
-}
-
-// fills reports whether other's mailbox is full, with what this turn has not handed over yet.
-func (s *shard) fills(other *shard) bool {
-	n := int(other.box.depth.Load())
-	if other == s {
-		n += s.local.len() - s.reported
-	} else if c := s.away[other.place]; c != nil {
-		n += c.n
-	}
-	return n >= other.kind.limit
-}
-
-// flush hands what is meant for another shard over to it. b may be nil.
-func (s *shard) flush(b *baton, place int) {
-	c, other := s.away[place], s.h.shards[place]
-	if c.n == 0 {
-		return
-	}
-	c, taken := other.box.postChunk(b, c)
-	if b != nil && b.next == &other.box && !s.kind.traits.Brief {
-		other.senders = s.clock
-	}
-	if !taken {
-		s.h.dropAll(other.kind.Kind, c.items[:c.n], afterStop)
-		c.free()
-		c = nil
-	}
-	s.away[place] = c
-}
-
-// flushAll ends the turn for the others, and keeps no chunk.
-func (s *shard) flushAll() {
-	if len(s.beyond) > 0 {
-		s.h.sendAway(s.beyond)
-		clear(s.beyond)
-		if s.beyond = s.beyond[:0]; cap(s.beyond) > keepEffects {
-			s.beyond = nil
-		}
-	}
-	for _, n := range s.touched {
-		s.flush(&s.box.baton, n)
-		if c := s.away[n]; c != nil {
-			c.free()
-			s.away[n] = nil
-		}
-	}
-	s.touched = s.touched[:0]
+	return m
 }
 
 // remove takes an actor out. x is its extension, or nil.
@@ -467,6 +387,9 @@ func (s *shard) remove(i uint32, why actors.ExitReason, x *extension) {
 	r := *s.directory.at(i)
 	s.directory.remove(i)
 	s.running.Add(-1)
+	if s.kind.traits.Private { // the seat of any other actor knows whether it has questions
+		s.h.asks.stopped(s.kind.address(r.id))
+	}
 	for _, d := range s.h.exited(s.kind, r.id, r.core, why, x) {
 		s.send(d.To, d.Message, false)
 	}

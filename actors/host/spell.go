@@ -5,18 +5,40 @@ import "runtime"
 // baton lets a goroutine that is about to be idle run the mailbox that it has just woken.
 // Waking another goroutine for it would cost several times as much as a message.
 type baton struct {
-	next   *mailbox // marked as running; the holder must run it or schedule it
-	effort int32    // deliveries of the last turn
-	passed bool     // this turn directly follows the one that woke the mailbox
+	next    *mailbox // marked as running; the holder must run it or schedule it
+	worker  *worker  // takes all woken mailboxes instead; may be nil
+	flood   *flood   // nil unless an application's actor sends
+	effort  int32    // deliveries of the last turn
+	passed  bool     // this turn directly follows the one that woke the mailbox
+	passive bool     // its holder has more to do, and takes no mailbox
 }
 
 // take reports whether b takes charge of m. A nil baton never does.
 func (b *baton) take(m *mailbox) bool {
-	if b == nil || b.next != nil {
+	switch {
+	case b == nil || b.passive || b.next != nil:
 		return false
+	case b.worker != nil:
+		b.worker.wake(m)
+	default:
+		b.next = m
 	}
-	b.next = m
 	return true
+}
+
+// workerOf returns the worker that sends with b, or nil.
+func (b *baton) workerOf() *worker {
+	if b == nil {
+		return nil
+	}
+	return b.worker
+}
+
+func (b *baton) workerID() uint32 {
+	if w := b.workerOf(); w != nil {
+		return w.id
+	}
+	return 0
 }
 
 // fullTurn is the number of deliveries from which a turn counts as a whole chunk of
@@ -25,7 +47,11 @@ const fullTurn = 64
 
 // schedule passes a mailbox that is marked as running to another goroutine. m may be nil.
 func (m *mailbox) schedule() {
-	if m != nil {
+	switch {
+	case m == nil:
+	case m.lone != nil:
+		m.lone.kind.queue.push(m)
+	default:
 		m.dispatcher.Schedule(m.run)
 	}
 }
@@ -35,9 +61,15 @@ func (m *mailbox) schedule() {
 func (m *mailbox) run() {
 	var next *mailbox
 	for effort := 0; m != nil; {
+		if m.lone != nil {
+			w := m.lone.kind.h.borrowWorker()
+			m = w.run(m)
+			w.giveBack()
+			continue
+		}
 		system, work := m.take()
 		if system == nil && work == nil {
-			if m, next = next, nil; m != nil {
+			if m, next = next, nil; m != nil && m.process != nil {
 				m.baton.passed = true
 			}
 			continue
@@ -54,6 +86,15 @@ func (m *mailbox) run() {
 
 // runOnce is run for a caller that has work of its own: other goroutines do all but the first turn.
 func (m *mailbox) runOnce() {
+	if m.lone != nil {
+		w := m.lone.kind.h.borrowWorker()
+		if w.turn(m, 1) {
+			m.schedule()
+		}
+		w.scheduleWoken()
+		w.giveBack()
+		return
+	}
 	system, work := m.take()
 	if system == nil && work == nil {
 		return

@@ -12,8 +12,8 @@ type startWatches struct {
 	monitored map[actors.Address]bool
 }
 
-// has reports whether a later effect monitors the receiver of effects[0].
-func (w *startWatches) has(effects []actors.Effect) bool {
+// has reports whether a later effect monitors an actor. effects begin with its Start.
+func (w *startWatches) has(started actors.Address, effects []actors.Effect) bool {
 	if !w.scanned {
 		w.scanned = true
 		for i := range effects {
@@ -26,16 +26,12 @@ func (w *startWatches) has(effects []actors.Effect) bool {
 			w.monitored[effects[i].To] = true
 		}
 	}
-	return len(w.monitored) > 0 && w.monitored[effects[0].To]
+	return len(w.monitored) > 0 && w.monitored[started]
 }
 
-// start applies effects[0], a Start of m at the placed address to, together with its Monitor.
-func (w *startWatches) start(h *Host, via sender, from, to actors.Address, m actors.Message, effects []actors.Effect) {
-	if !w.has(effects) {
-		via.send(to, m, true)
-		return
-	}
-	target, watch, failed := h.beginMonitor(from, effects[0].To)
+// startMonitored applies a Start of m at given, which is placed at to, together with its Monitor.
+func (h *Host) startMonitored(via sender, from, given, to actors.Address, m actors.Message) {
+	target, watch, failed := h.beginMonitor(from, given)
 	sendSignal := func(to actors.Address, m actors.Message) { via.send(to, signal(to, m).Message, false) }
 	switch {
 	case failed != nil:
@@ -48,11 +44,4 @@ func (w *startWatches) start(h *Host, via sender, from, to actors.Address, m act
 		via.send(to, m, true)
 		sendSignal(target, watch)
 	}
-}
-
-// direct is a sender that batches nothing.
-type direct struct{ h *Host }
-
-func (d direct) send(to actors.Address, m actors.Message, start bool) {
-	d.h.send(to, delivery{to.ID, starting(m, start)}, start)
 }

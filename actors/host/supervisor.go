@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"errors"
 	"sync"
 	"sync/atomic"
@@ -15,17 +16,17 @@ type Restart uint8
 
 // The restart types, as in OTP.
 const (
-	Temporary Restart = iota // never
-	Transient                // after a panic
-	Permanent                // after a panic or a Stop
+	Temporary Restart = iota + 1 // never
+	Transient                    // after a panic
+	Permanent                    // after a panic or a Stop
 )
 
 // ErrCrashLoop refuses a message that would start an actor which has exceeded its restart limit.
 // The error that Policy.Escalate receives wraps it.
 var ErrCrashLoop = life.ErrCrashLoop
 
-// Policy says how each actor of a kind is supervised. The zero value restarts nothing and
-// limits nothing. Durations are real time, whatever Config.Now says.
+// Policy says how each actor of a kind is supervised. The zero value restarts an actor after a
+// panic, up to 5 times per minute; see WithDefaults. Durations are real time, whatever Config.Now says.
 //
 // A child is supervised by its parent: it restarts with its first message instead of Init's, by
 // the clock of Config.Now, and crashes its parent instead of cooling down.
@@ -50,15 +51,29 @@ type Policy struct {
 	Escalate func(error)
 }
 
+// WithDefaults returns the policy that applies. If none of the durations and limits is set, they
+// are those of the zero value, and Restart defaults to Transient. Otherwise it defaults to
+// Temporary. Temporary alone has no limit.
+func (p Policy) WithDefaults() Policy {
+	limited := p.MaxRestarts != 0 || p.Backoff|p.MaxBackoff|p.Window|p.Cooldown != 0
+	if limited || p.Restart == Temporary {
+		p.Restart = cmp.Or(p.Restart, Temporary)
+		return p
+	}
+	p.Restart, p.Backoff, p.MaxBackoff = cmp.Or(p.Restart, Transient), 100*time.Millisecond, time.Second
+	p.MaxRestarts, p.Window, p.Cooldown = 5, time.Minute, 30*time.Second
+	return p
+}
+
 func (p *Policy) validate() error {
 	switch {
 	case p.Restart > Permanent:
 		return errors.New("the restart type must be Temporary, Transient or Permanent")
 	case p.MaxRestarts < 0 || min(p.Backoff, p.MaxBackoff, p.Window, p.Cooldown) < 0:
 		return errors.New("the policy has a negative value")
-	case p.Window == 0 && (p.Restart != Temporary || p.MaxRestarts > 0 || p.Escalate != nil):
+	case p.Window == 0 && (p.Restart > Temporary || p.MaxRestarts > 0 || p.Escalate != nil):
 		return errors.New("the policy needs a Window in which to count failures")
-	case p.Restart != Temporary && p.MaxRestarts == 0 && p.Cooldown == 0 && p.Escalate == nil:
+	case p.Restart > Temporary && p.MaxRestarts == 0 && p.Cooldown == 0 && p.Escalate == nil:
 		return errors.New("the policy would never restart an actor: set MaxRestarts")
 	}
 	return nil
@@ -66,7 +81,7 @@ func (p *Policy) validate() error {
 
 func (p *Policy) rules() life.Policy {
 	return life.Policy{
-		AfterPanic: p.Restart != Temporary, AfterStop: p.Restart == Permanent,
+		AfterPanic: p.Restart > Temporary, AfterStop: p.Restart == Permanent,
 		Backoff: p.Backoff, MaxBackoff: p.MaxBackoff, MaxRestarts: p.MaxRestarts, Window: p.Window, Cooldown: p.Cooldown,
 	}
 }
@@ -76,6 +91,7 @@ type supervisor struct {
 	h      *Host
 	kind   *kind
 	looped atomic.Bool // an actor has exceeded MaxRestarts at some time
+	failed atomic.Bool // state has records
 
 	mu    sync.Mutex
 	state life.Supervisor
@@ -109,6 +125,7 @@ func (s *supervisor) exited(id uint64, core actors.Core, why actors.ExitReason) 
 	who := s.kind.address(id)
 	s.mu.Lock()
 	exceeded := s.state.Fail(time.Now(), who, core)
+	s.failed.Store(true)
 	if exceeded {
 		s.looped.Store(true)
 	}
@@ -133,6 +150,7 @@ func (s *supervisor) after(who actors.Address, d time.Duration, expire func() bo
 	timer := time.AfterFunc(d, func() {
 		s.mu.Lock()
 		due := expire()
+		s.failed.Store(len(s.state.Records) > 0)
 		s.mu.Unlock()
 		if due {
 			s.h.send(who, delivery{who.ID, &control{Message: &life.Restart{}, start: true, system: true}}, true)
@@ -153,10 +171,12 @@ func (s *supervisor) refuses(id uint64) bool {
 
 // admit decides whether m may start an actor.
 func (s *supervisor) admit(id uint64, m actors.Message) (life.Admission, bool) {
-	if s.state.Window != 0 { // otherwise there are no records to protect
-		s.mu.Lock()
-		defer s.mu.Unlock()
+	if !s.failed.Load() {
+		_, scheduled := m.(*life.Restart)
+		return life.Admission{}, !scheduled
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	a, ok := s.state.Admit(s.kind.address(id), m)
 	if a.Restarted {
 		s.kind.restarts.Inc()

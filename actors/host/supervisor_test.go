@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -45,7 +46,7 @@ func openToys(t *testing.T, spec Spec, ports Ports) *toys {
 		ports.Server = builtin.New(builtin.Default(), builtin.Ports{Clients: &h.clients})
 	}
 	var err error
-	h.Host, err = Open(testConfig(), ports, []Spec{spec}, nil, nil)
+	h.Host, err = Open(testConfig(), ports, []Spec{spec}, nil, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	t.Cleanup(func() { closeHost(t, h.Host) })
 	return h
@@ -64,7 +65,9 @@ func (h *toys) after(d time.Duration) (received []actors.Message) {
 func inBothPlacements(t *testing.T, f func(t *testing.T, spec Spec)) {
 	for name, placement := range map[string]Placement{"dedicated": Dedicated, "sharded": Sharded} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { f(t, Spec{Kind: toyKind, Name: "toy", Placement: placement}) })
+			synctest.Test(t, func(t *testing.T) {
+				f(t, Spec{Kind: toyKind, Name: "toy", Placement: placement, Policy: Policy{Restart: Temporary}})
+			})
 		})
 	}
 }
@@ -76,14 +79,23 @@ func TestOpen_RejectsInvalidSpecs(t *testing.T) {
 		"placement":          {{New: toy, Placement: 2}},
 		"mailbox":            {{New: toy, Mailbox: -1}},
 		"broadcast":          {{New: toy, Placement: Sharded, Broadcast: true}},
-		"restart type":       {{New: toy, Policy: Policy{Restart: 3}}},
+		"restart type":       {{New: toy, Policy: Policy{Restart: 4}}},
 		"negative":           {{New: toy, Policy: Policy{Backoff: -1}}},
-		"needs a Window":     {{New: toy, Policy: Policy{Restart: Permanent}}},
+		"needs a Window":     {{New: toy, Policy: Policy{Restart: Permanent, MaxRestarts: 1}}},
 		"already registered": {{New: toy, Name: "a"}, {New: toy, Name: "b"}},
 	} {
 		_, err := Open(Default(), Ports{}, specs, nil, nil)
 		require.ErrorContains(t, err, want)
 	}
+}
+
+func TestPolicy_Defaults(t *testing.T) {
+	all := Policy{Restart: Transient, Backoff: 100 * time.Millisecond, MaxBackoff: time.Second, MaxRestarts: 5, Window: time.Minute, Cooldown: 30 * time.Second}
+	require.Equal(t, all, Policy{}.WithDefaults())
+	all.Restart = Permanent
+	require.Equal(t, all, Policy{Restart: Permanent}.WithDefaults())
+	require.Equal(t, Policy{Restart: Temporary}, Policy{Restart: Temporary}.WithDefaults())
+	require.Equal(t, Policy{Restart: Temporary, Window: time.Hour}, Policy{Window: time.Hour}.WithDefaults())
 }
 
 func TestH20_RestartTypes(t *testing.T) {

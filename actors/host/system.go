@@ -81,31 +81,17 @@ func (n *nursery) start(name string, who actor.Actor, box *mailbox) (*actor.PID,
 // spawnLone starts an actor that is in the table. Its name was freed before its
 // place in the table was.
 //
-// An application's actors may be many and short-lived, so their mailboxes run without an entry in
-// protoactor's registry, which would double the cost of each.
-func (h *Host) spawnLone(o *lone) {
-	if !h.traits[o.Kind].Registered {
-		o.box.RegisterHandlers(unregistered{o}, &h.kinds[o.Kind].queue)
-		o.box.Start()
+// An application's actors may be many and short-lived, so workers run them without an entry in
+// protoactor's registry, which would double the cost of each. b may be nil.
+func (h *Host) spawnLone(b *baton, o *lone) {
+	if o.box.lone != nil {
+		if !b.take(&o.box) {
+			o.box.schedule()
+		}
 		return
 	}
 	if _, err := h.nursery.start(h.name(o.Address), o, &o.box); err != nil {
 		h.log.Error("actor not started", "actor", h.name(o.Address), "err", err)
-		o.gone(false)
+		o.gone(nil, false)
 	}
 }
-
-// unregistered is the actor.MessageInvoker of a lone that has no protoactor process.
-type unregistered struct{ *lone }
-
-func (u unregistered) InvokeUserMessage(m any) {
-	if u.turn(m.(*chunk)); u.done {
-		u.stopped()
-	}
-}
-
-// InvokeSystemMessage is never called, since only a process is sent system messages.
-func (unregistered) InvokeSystemMessage(any) {}
-
-// EscalateFailure lets the actor continue, as resume does.
-func (u unregistered) EscalateFailure(reason, _ any) { u.h.faults.report(reason, "turn", u.Address) }

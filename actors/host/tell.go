@@ -37,7 +37,7 @@ func (h *Host) onTold(b *baton, to actors.Address, q *transit.Question) {
 		return
 	}
 	if q.Key == "" || !isDurable(h.placers[to.Kind]) {
-		h.lose(to.Kind, q.Message, noActor)
+		h.lose(to, q.Message, noActor)
 		return
 	}
 	hops := uint8(q.Ask &^ toldFlag >> hopsShift)

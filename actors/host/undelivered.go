@@ -31,7 +31,7 @@ func (h *Host) Post(d transit.Delivery) error {
 	}
 	if k := h.kinds[d.To.Kind]; d.Start && d.To.Node == 0 && k != nil && k.supervisor.refuses(d.To.ID) {
 		h.abandon(d.To, nil, d.Message)
-		h.lose(d.To.Kind, d.Message, crashLoop)
+		h.lose(d.To, d.Message, crashLoop)
 		return ErrCrashLoop
 	}
 	return h.accept(d.To, d.Message, d.Start)

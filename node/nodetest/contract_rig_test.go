@@ -33,6 +33,7 @@ const (
 	slowKind    // Transient, with a backoff of a second
 	brokenKind  // its constructor panics
 	badInitKind // Transient, and its Policy.Init panics
+	chainKind   // Temporary, with the strategy RestForOne and a hook for panics
 	durableKind // only on a node
 	hashedKind  // only on a node
 )
@@ -142,6 +143,7 @@ func (s *stage) specs(placement host.Placement) []host.Spec {
 	badInit := policy(host.Transient, 0)
 	badInit.Init = func(actors.Core) actors.Message { panic("bad init") }
 	badInit.Escalate = func(err error) { (&probe{stage: s}).note("escalated %v", err) }
+	noteValue := func(id uint64, value any) { (&probe{stage: s}).note("%d panicked with %v", id, value) }
 	specs := []host.Spec{
 		{Kind: plainKind, Name: "plain", Policy: policy(host.Temporary, 0)},
 		{Kind: transientKind, Name: "transient", Policy: policy(host.Transient, 0)},
@@ -150,6 +152,7 @@ func (s *stage) specs(placement host.Placement) []host.Spec {
 		{Kind: slowKind, Name: "slow", Policy: policy(host.Transient, time.Second)},
 		{Kind: brokenKind, Name: "broken", Policy: policy(host.Transient, 0)},
 		{Kind: badInitKind, Name: "bad_init", Policy: badInit},
+		{Kind: chainKind, Name: "chain", Policy: policy(host.Temporary, 0), Strategy: host.RestForOne, OnPanic: noteValue},
 		{Kind: durableKind, Name: "durable"},
 		{Kind: hashedKind, Name: "hashed"},
 	}
@@ -215,7 +218,7 @@ func hostRig(t *testing.T, placement host.Placement) *rig {
 	s, ports, cfg := &stage{t: t}, host.Ports{Services: new(host.Services)}, host.Default()
 	services(ports.Services)
 	cfg.Shards = 3
-	h, err := host.Open(cfg, ports, s.specs(placement), nil, nil)
+	h, err := host.Open(cfg, ports, s.specs(placement), nil, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, h.Close(context.Background())) })
 	return &rig{stage: s, start: h.Start, send: h.Send, wait: sleep}
@@ -223,7 +226,7 @@ func hostRig(t *testing.T, placement host.Placement) *rig {
 
 // cluster returns nodes that have the stage's kinds, and none of which runs yet.
 func (s *stage) cluster(placement host.Placement, log *slog.Logger, more ...node.Kind) *nodetest.Cluster[*node.Node] {
-	opt := node.Options{Log: log, Services: services, Kinds: more, Messages: map[string]any{"act": act{}, "named": named{}}}
+	opt := node.Options{Log: log, Services: services, Kinds: more, Messages: map[string]any{"act": act{}, "named": named{}, "echo": echo{}}}
 	for _, spec := range s.specs(placement) {
 		opt.Kinds = append(opt.Kinds, node.Kind{Spec: spec, Scope: map[actors.Kind]node.Scope{durableKind: node.Durable, hashedKind: node.Hashed}[spec.Kind]})
 	}
@@ -260,6 +263,10 @@ func nodeRig(t *testing.T, placement host.Placement) *rig {
 
 func onAll(t *testing.T, real func(*testing.T, host.Placement) *rig, test func(*testing.T, *rig)) {
 	t.Run("world", func(t *testing.T) { test(t, worldRig(t)) })
+	onRealRuntimes(t, real, test)
+}
+
+func onRealRuntimes(t *testing.T, real func(*testing.T, host.Placement) *rig, test func(*testing.T, *rig)) {
 	for name, placement := range map[string]host.Placement{"dedicated": host.Dedicated, "sharded": host.Sharded} {
 		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { test(t, real(t, placement)) }) })
 	}

@@ -152,6 +152,8 @@ func (w *wrapper) route(now time.Time, e *actors.Effect, out *actors.Outbox) {
 	_, keyedTimer := e.Value.(calls.After)
 	switch {
 	case saves && e.Kind == actors.Call:
+	case isStashing(e.Value): // a message that waited for the commit would be overtaken
+		out.Effects = append(out.Effects, *e)
 	case keyedTimer || e.Kind == actors.Timer:
 		w.ticks = w.ticks || !keyedTimer
 		out.Effects = append(out.Effects, *e)
@@ -164,6 +166,14 @@ func (w *wrapper) route(now time.Time, e *actors.Effect, out *actors.Outbox) {
 	default:
 		out.Effects = append(out.Effects, *e)
 	}
+}
+
+func isStashing(request any) bool {
+	switch request.(type) {
+	case calls.Stash, calls.Unstash:
+		return true
+	}
+	return false
 }
 
 // commitNext ends each Step of the wrapper. It sends the next Op, unless one is in progress.

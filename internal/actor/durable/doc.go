@@ -9,8 +9,8 @@
 // Invariants:
 //
 //	P1 Began is the Core's first message. Others wait for it in order, within a bound.
-//	P2 The effects of a saving Step and of all later Steps, except timers, are applied in order
-//	   once that save, or one that replaced it, is committed. A copy has one Op in progress.
+//	P2 The effects of a saving Step and of all later Steps, except timers and the stash, are applied
+//	   in order once that save, or one that replaced it, is committed. A copy has one Op in progress.
 //	P3 After a failed Op, the copy applies none of the waiting effects and takes no further Step.
 //	P4 Effects are applied only within staleFor of a time at which the row was the copy's.
 //	P5 A question that the Core has not seen is refused with life.ErrNoActor or life.ErrBusy.

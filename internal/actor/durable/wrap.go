@@ -2,6 +2,7 @@ package durable
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
@@ -25,7 +26,7 @@ const (
 type Kind struct {
 	Name    string
 	New     func(id uint64, now time.Time) actors.Core
-	Mailbox int // bounds the messages that wait for the load, and the effects that wait for a commit
+	Mailbox int // host.Spec.Mailbox; it also bounds the messages that wait for the load, and the effects that wait for a commit
 
 	// Predecessors returns the addresses at which a copy may still be stopping after a move.
 	Predecessors func(id uint64) []actors.Address
@@ -53,17 +54,31 @@ type wrapper struct {
 
 	predecessors []actors.Address // the copies that the load waits for
 
-	waiting  []letter // for the load, or for an overdue Due
+	waiting  []letter // for the load
 	closed   bool     // the Core takes no more Steps
 	flushing bool     // a save was uncommitted after Stopping
 	active   time.Time
 	ticks    bool // the Core waits for the Tick of Outbox.Timer
+	keeps    bool // the Core has left a request unanswered
 }
 
 // letter is a message for the Core.
 type letter struct {
 	asker   actors.Ask
 	message actors.Message
+	named   bool // it came as a life.Keyed
+}
+
+// bound is how much may wait before l is refused. Only a told message is certainly from outside an
+// actor; the host bounds the questions from outside.
+func (k *Kind) bound(l letter) int {
+	switch {
+	case k.Mailbox != 0:
+		return k.Mailbox
+	case l.named && l.asker == 0:
+		return life.Unbounded.Outside
+	}
+	return life.Unbounded.Ceiling
 }
 
 // Release implements scratch.Releaser.
@@ -75,6 +90,7 @@ func (w *wrapper) Release() {
 
 // Step implements actors.Core.
 func (w *wrapper) Step(now time.Time, m actors.Message, out *actors.Outbox) {
+	out.Packs = false // collect reads each effect
 	switch m := m.(type) {
 	case *life.Keyed:
 		w.onQuestion(now, m, out)
@@ -94,7 +110,7 @@ func (w *wrapper) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 			return
 		}
 		if !w.notePredecessor(now, m, out) {
-			w.accept(now, letter{out.Asker, m}, out)
+			w.accept(now, letter{asker: out.Asker, message: m}, out)
 		}
 	}
 	w.commitNext(now, out)
@@ -102,6 +118,7 @@ func (w *wrapper) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 
 // Stopping implements actors.Stopper. The runtime waits for the commits that are still to come.
 func (w *wrapper) Stopping(now time.Time, out *actors.Outbox) {
+	out.Packs = false
 	if s, ok := w.core.(actors.Stopper); ok && !w.closed {
 		first := len(out.Effects)
 		s.Stopping(now, out)
@@ -119,16 +136,17 @@ func (w *wrapper) onQuestion(now time.Time, m *life.Keyed, out *actors.Outbox) {
 		setTimer(idleKey, now.Add(idleAfter), idleTimer{}, out)
 	}
 	_, wakes := m.Message.(*Wake)
+	l := letter{out.Asker, m.Message, true}
 	switch {
 	case m.Key != w.key:
 		out.Reply(out.Asker, errors.New("the key has the same hash as that of a running actor; choose another key"))
 	case wakes && w.core != nil && !w.closed:
 		w.row.confirm = true
 		out.Reply(out.Asker, nil)
-	case w.row.waitingEffects() > w.kind.Mailbox:
-		refuse(out.Asker, life.ErrBusy, out)
+	case w.row.waitingEffects() > w.kind.bound(l):
+		shed(l, out)
 	default:
-		w.accept(now, letter{out.Asker, m.Message}, out)
+		w.accept(now, l, out)
 	}
 }
 
@@ -137,33 +155,33 @@ func (w *wrapper) accept(now time.Time, l letter, out *actors.Outbox) {
 	switch {
 	case w.closed:
 		refuse(l.asker, life.ErrNoActor, out)
-	case w.core != nil && w.row.overdue(now): // the message has overtaken the timer
-		w.waiting = append(w.waiting, l)
-		w.deliverWaiting(now, out)
 	case w.core != nil:
-		w.active = now
-		w.deliver(now, l, out)
-	case len(w.waiting) >= w.kind.Mailbox:
-		refuse(l.asker, life.ErrBusy, out)
+		w.catchUp(now, out) // the message may have overtaken the timer
+		if w.active = now; w.closed {
+			refuse(l.asker, life.ErrNoActor, out)
+		} else {
+			w.deliver(now, l, out)
+		}
+	case len(w.waiting) >= w.kind.bound(l):
+		shed(l, out)
 	default:
 		w.waiting = append(w.waiting, l)
 	}
 }
 
-// deliverWaiting delivers the waiting messages, each after any overdue Due. They stay in waiting
-// until their turn, so that close refuses them if an earlier Step stops the actor.
-func (w *wrapper) deliverWaiting(now time.Time, out *actors.Outbox) {
-	for w.catchUp(now, out); len(w.waiting) > 0; {
-		l := w.waiting[0]
-		w.waiting = w.waiting[1:]
+// redeliverWaiting follows the load. Each message gets a Step of its own, so that a panic in one
+// leaves the later ones to the next copy.
+func (w *wrapper) redeliverWaiting(now time.Time, out *actors.Outbox) {
+	w.catchUp(now, out) // if the Core stops, close refuses the waiting messages
+	for _, l := range w.waiting {
 		if _, wakes := l.message.(*Wake); wakes { // it has caused the load, which brought all that was due
 			out.Reply(l.asker, nil)
 			continue
 		}
-		w.active = now
-		if w.deliver(now, l, out); len(w.waiting) > 0 {
-			w.catchUp(now, out)
+		if l.named {
+			l.message = &life.Keyed{Key: w.key, Message: l.message}
 		}
+		out.Effects = append(out.Effects, actors.Effect{Kind: actors.Call, Value: calls.Redeliver{}, Message: l.message, Ask: l.asker})
 	}
 	w.waiting = nil
 }
@@ -187,8 +205,12 @@ func (w *wrapper) deliver(now time.Time, l letter, out *actors.Outbox) {
 		w.ticks = false
 	}
 	asker, first := out.Asker, len(out.Effects)
-	out.Asker = l.asker
+	if out.Asker, out.Marked = l.asker, 0; w.keeps {
+		l.message = life.Mark(l.message, out)
+	}
 	w.core.Step(now, l.message, out)
+	answers := func(e actors.Effect) bool { return e.Kind == actors.Reply && e.Ask == l.asker }
+	w.keeps = w.keeps || l.asker != 0 && !slices.ContainsFunc(out.Effects[first:], answers)
 	w.collect(now, first, out)
 	out.Asker = asker
 }
@@ -209,7 +231,7 @@ func (w *wrapper) onLoaded(now time.Time, o *Outcome, out *actors.Outbox) {
 	}
 	w.deliver(now, letter{message: began}, out)
 	w.reportErased(now, o.Erased, out)
-	w.deliverWaiting(now, out)
+	w.redeliverWaiting(now, out)
 }
 
 func (w *wrapper) reportErased(now time.Time, erased []presence.PublicID, out *actors.Outbox) {
@@ -257,6 +279,12 @@ func refuse(asker actors.Ask, why error, out *actors.Outbox) {
 	if asker != 0 {
 		out.Reply(asker, life.Refusal{Err: why})
 	}
+}
+
+// shed refuses a message because too many wait.
+func shed(l letter, out *actors.Outbox) {
+	refuse(l.asker, life.ErrBusy, out)
+	out.Effects = append(out.Effects, actors.Effect{Kind: actors.Call, Value: calls.Shed{}, Message: l.message})
 }
 
 // setTimer is Outbox.After for a timer that does not keep the actor from being idle.

@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
@@ -18,22 +19,38 @@ type Supervision interface {
 	Restarted(child actors.Address)
 	// Exceeded says that a child is over its restart limit. Its parent crashes next.
 	Exceeded(child actors.Address)
+	// Killing adds to the number of killed children of a kind that have not exited. While it is
+	// above 0, the runtime calls ObeyKill before each delivery to a child of that kind.
+	Killing(kind actors.Kind, more int32)
 }
+
+// Strategy is host.Strategy.
+type Strategy uint8
+
+// The strategies, in the order of package host.
+const (
+	OneForOne Strategy = iota
+	OneForAll
+	RestForOne
+)
 
 // family holds the children of a Life.
 type family struct {
-	oneForAll bool
-	byAge     list.List // of *child, the oldest first
-	byID      map[uint64]*child
+	strategy Strategy
+	spawned  int
+	byAge    list.List // of *child, the oldest first
+	byID     map[uint64]*child
 
-	// regrouping is set from a failure under oneForAll until the children start again.
+	// regrouping is set from a failure that affects other children until they start again.
 	regrouping bool
+	from       int           // the number of the oldest child that is affected
 	backoff    time.Duration // between the last exit and that start
 	restart    timer
 }
 
 type child struct {
 	address  actors.Address
+	number   int // in order of spawning
 	first    actors.Message
 	kindName string
 	policy   *Policy
@@ -54,6 +71,7 @@ type Birth struct {
 
 	parent *Life
 	child  *child
+	killed atomic.Bool // it overtakes the child's mailbox
 }
 
 // Adopt makes this Life a child. The runtime then delivers b.First.
@@ -64,6 +82,17 @@ func (b *Birth) receive(l *Life, _ time.Time) {
 	l.Adopt(b)
 	l.step(b.First)
 }
+
+// ObeyKill ends the Core if its parent has killed it, and reports whether it has just done so.
+func (l *Life) ObeyKill() bool {
+	if l.coreEnded || l.exited || !l.killed() {
+		return false
+	}
+	l.End(actors.Stopped)
+	return true
+}
+
+func (l *Life) killed() bool { return l.birth != nil && l.birth.killed.Load() }
 
 // Failed returns the signal for the parent if the child could not start.
 func (b *Birth) Failed(why actors.ExitReason) Signal { return &exit{birth: b, why: why} }
@@ -94,7 +123,8 @@ func (l *Life) spawnChild(address actors.Address, first actors.Message) error {
 	case f.byID == nil:
 		f.byID = map[uint64]*child{}
 	}
-	c := &child{address: address, first: first, kindName: name, policy: policy}
+	f.spawned++
+	c := &child{address: address, number: f.spawned, first: first, kindName: name, policy: policy}
 	c.restart.owner, c.element, f.byID[address.ID] = c, f.byAge.PushBack(c), c
 	if !f.regrouping {
 		l.start(c)
@@ -107,7 +137,7 @@ func (l *Life) start(c *child) {
 	l.runtime.Signal(c.address, c.birth)
 }
 
-func (l *Life) stopChild(address actors.Address) {
+func (l *Life) stopChild(address actors.Address, kill bool) {
 	c := l.family.byID[address.ID]
 	switch {
 	case c == nil || c.address != address:
@@ -115,7 +145,7 @@ func (l *Life) stopChild(address actors.Address) {
 		l.forget(c)
 	default:
 		c.dropped = true
-		l.tellToStop(c)
+		l.tellToStop(c, kill)
 	}
 }
 
@@ -132,23 +162,33 @@ type stop struct {
 }
 
 func (s *stop) receive(l *Life, _ time.Time) {
-	if l.birth == s.birth {
+	switch {
+	case l.birth != s.birth || l.ObeyKill():
+	case l.ending: // it may have been killed since
+		l.advance()
+	default:
 		l.Stop()
 	}
 }
 
-func (l *Life) tellToStop(c *child) {
-	if !c.stopping {
+func (l *Life) tellToStop(c *child, kill bool) {
+	// A child that is already stopping may be waiting for its own children, so it is told again.
+	kills := kill && !c.birth.killed.Load()
+	if kills {
+		l.runtime.Killing(c.address.Kind, 1)
+		c.birth.killed.Store(true)
+	}
+	if kills || !c.stopping {
 		c.stopping = true
 		l.runtime.Signal(c.address, &stop{birth: c.birth})
 	}
 }
 
-// stopYoungest stops the youngest running child, and reports whether there is one.
-func (l *Life) stopYoungest() bool {
-	for e := l.family.byAge.Back(); e != nil; e = e.Prev() {
+// stopYoungest stops the youngest running child with a number of at least from, and reports whether there is one.
+func (l *Life) stopYoungest(from int) bool {
+	for e := l.family.byAge.Back(); e != nil && e.Value.(*child).number >= from; e = e.Prev() {
 		if c := e.Value.(*child); c.birth != nil {
-			l.tellToStop(c)
+			l.tellToStop(c, l.killed())
 			return true
 		}
 	}
@@ -167,7 +207,10 @@ func (e *exit) receive(l *Life, now time.Time) {
 	if e.birth.parent != l || c.birth != e.birth {
 		return
 	}
-	c.birth = nil
+	if c.birth = nil; e.birth.killed.Load() {
+		l.runtime.Killing(c.address.Kind, -1)
+	}
+	f := &l.family
 	exceeded := l.supervise(now, c, e.why)
 	l.step(&actors.Down{Actor: c.address, Reason: e.why, KindName: c.kindName})
 	switch {
@@ -176,8 +219,8 @@ func (e *exit) receive(l *Life, now time.Time) {
 		l.End(actors.Panicked)
 	case l.ending:
 		l.advance()
-	case l.family.regrouping && !l.stopYoungest():
-		l.restartAfter(now, &l.family.restart, l.family.backoff)
+	case f.affects(c) && !l.stopYoungest(f.from):
+		l.restartAfter(now, &f.restart, f.backoff)
 	}
 }
 
@@ -198,13 +241,27 @@ func (l *Life) supervise(now time.Time, c *child, why actors.ExitReason) (exceed
 	switch {
 	case exceeded:
 		l.forget(c)
-	case f.oneForAll:
-		f.regrouping, f.backoff, f.restart.owner = true, max(f.backoff, backoff), f
+	case f.strategy == OneForAll:
+		l.regroup(0, backoff)
+	case f.strategy == RestForOne:
+		l.regroup(c.number, backoff)
 	default:
 		l.restartAfter(now, &c.restart, backoff)
 	}
 	return exceeded
 }
+
+// regroup begins to restart the children from that number on, or extends a restart to them.
+func (l *Life) regroup(from int, backoff time.Duration) {
+	f := &l.family
+	if f.regrouping {
+		from = min(from, f.from)
+		l.cancel(&f.restart) // more children have to stop first
+	}
+	f.regrouping, f.from, f.backoff, f.restart.owner = true, from, max(f.backoff, backoff), f
+}
+
+func (f *family) affects(c *child) bool { return f.regrouping && c.number >= f.from }
 
 func (l *Life) restartAfter(now time.Time, t *timer, backoff time.Duration) {
 	if backoff == 0 {
@@ -222,10 +279,12 @@ func (c *child) expire(l *Life, _ time.Time) {
 	}
 }
 
-// expire restarts all children, the oldest first.
+// expire restarts the affected children, the oldest first.
 func (f *family) expire(l *Life, now time.Time) {
-	f.regrouping, f.backoff = false, 0
 	for e := f.byAge.Front(); e != nil; e = e.Next() {
-		e.Value.(*child).expire(l, now)
+		if c := e.Value.(*child); f.affects(c) {
+			c.expire(l, now)
+		}
 	}
+	f.regrouping, f.backoff = false, 0
 }

@@ -1,5 +1,5 @@
-// Package life holds the keyed timers, the requests and the children of one life of an actor,
-// and ends that life in order. A Supervisor restarts the actors that have no parent. The package is
+// Package life holds the keyed timers, the requests, the stash and the children of one life of an
+// actor, and ends that life in order. A Supervisor restarts the actors that have no parent. The package is
 // pure: actors/host and actorstest.World both run it, each through a Runtime. They create a Life
 // only when an actor first needs one.
 //
@@ -15,4 +15,6 @@
 //	   has stopped or crashed.
 //	L5 The Core receives one Down for each life of a child, after that child's messages.
 //	L6 A child that exceeds its restart limit crashes its parent.
+//	L7 A stashed message keeps its asker. After Unstash it precedes every message of the mailbox.
+//	L8 A killed child begins no further Step, and kills its own children.
 package life

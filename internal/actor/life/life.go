@@ -17,8 +17,12 @@ type Runtime interface {
 // Seat runs the actor's Core. Step and RunStopHook apply the effects, and then call End or
 // Settle if the Step requires it.
 type Seat interface {
-	Step(m actors.Message)
+	Step(Letter)
 	RunStopHook()
+	// Return puts a stashed message back after the Core's last Step, as if it were still in the mailbox.
+	Return(Letter)
+	// Shed counts a message as lost to a full mailbox.
+	Shed(actors.Message)
 	// Retire says that the Core takes no more Steps, while the Life waits for its children.
 	Retire()
 	// Exit removes the actor. The runtime sends Farewell behind the actor's other messages.
@@ -53,6 +57,7 @@ type Life struct {
 	requests int // pending
 	promises int // pending
 	family   family
+	stash    stash
 
 	leave     calls.Leave // asked for in this Step; 0 = no
 	ending    bool        // it is stopping its children, or has done so
@@ -63,15 +68,16 @@ type Life struct {
 	moved     bool
 }
 
-// Init prepares a Life. With oneForAll, the failure of a child restarts all children.
-func (l *Life) Init(r Runtime, self actors.Address, oneForAll bool) {
-	l.runtime, l.self, l.family.oneForAll = r, self, oneForAll
+// Init prepares a Life.
+func (l *Life) Init(r Runtime, self actors.Address, s Strategy) {
+	l.runtime, l.self, l.family.strategy = r, self, s
 }
 
 // Handles reports whether the request of a Call is for Apply.
 func Handles(request any) bool {
 	switch request.(type) {
-	case actors.Request, calls.After, calls.SpawnChild, calls.StopChild, calls.Leave, calls.Fail:
+	case actors.Request, calls.After, calls.SpawnChild, calls.StopChild, calls.KillChild,
+		calls.Stash, calls.Unstash, calls.Redeliver, calls.Shed, calls.Leave, calls.Fail:
 		return true
 	}
 	return false
@@ -88,7 +94,17 @@ func (l *Life) Apply(now time.Time, e *actors.Effect) error {
 	case calls.SpawnChild:
 		return l.spawnChild(e.To, e.Message)
 	case calls.StopChild:
-		l.stopChild(e.To)
+		l.stopChild(e.To, false)
+	case calls.KillChild:
+		l.stopChild(e.To, true)
+	case calls.Stash:
+		return l.stash.postpone(Letter{e.Ask, e.Message})
+	case calls.Unstash:
+		l.stash.release()
+	case calls.Redeliver:
+		l.stash.ready = append(l.stash.ready, Letter{e.Ask, e.Message})
+	case calls.Shed:
+		l.runtime.Shed(e.Message)
 	case calls.Leave:
 		l.leave = max(l.leave, call)
 	case calls.Fail:
@@ -105,13 +121,13 @@ func (l *Life) Receive(now time.Time, s Signal) {
 }
 
 // Unsettled reports whether Settle must follow the current Step.
-func (l *Life) Unsettled() bool { return l.leave != 0 }
+func (l *Life) Unsettled() bool { return l.leave != 0 || len(l.stash.ready) > 0 }
 
-// Settle carries out the calls.Leave of a Step that has not ended the Core.
+// Settle carries out the calls.Leave or the Unstash of a Step that has not ended the Core.
 func (l *Life) Settle() {
 	leave := l.leave
 	l.leave = 0
-	idle := l.requests == 0 && !l.timers.anyActive()
+	idle := l.requests == 0 && l.stash.len() == 0 && !l.timers.anyActive()
 	switch {
 	case leave == calls.Abandon:
 		l.moved = true
@@ -122,6 +138,7 @@ func (l *Life) Settle() {
 	case leave == calls.Idle && idle:
 		l.Stop()
 	}
+	l.replay()
 }
 
 // Stop ends the actor through its stop hook. The Core keeps running until its children have
@@ -143,6 +160,7 @@ func (l *Life) End(why actors.ExitReason) {
 	}
 	l.ending, l.coreEnded, l.why = true, true, why
 	l.cancelAll()
+	l.returnStash()
 	if l.advance(); !l.exited {
 		l.runtime.Retire()
 	}
@@ -150,10 +168,10 @@ func (l *Life) End(why actors.ExitReason) {
 
 // advance takes the next step of an ending Life, if it need not wait.
 func (l *Life) advance() {
-	if l.exited || l.stopYoungest() {
+	if l.exited || l.stopYoungest(0) {
 		return
 	}
-	if !l.coreEnded && !l.hooked {
+	if l.takesSteps() {
 		l.hooked = true
 		l.runtime.RunStopHook()
 	}
@@ -164,15 +182,18 @@ func (l *Life) advance() {
 	}
 	l.exited = true
 	l.cancelAll()
+	l.returnStash()
 	l.runtime.Exit(l.why, l.moved)
 }
 
 // step delivers m to the Core, unless that has had its last Step.
 func (l *Life) step(m actors.Message) {
-	if !l.coreEnded && !l.hooked {
-		l.runtime.Step(m)
+	if l.takesSteps() {
+		l.runtime.Step(Letter{Message: m})
 	}
 }
+
+func (l *Life) takesSteps() bool { return !l.coreEnded && !l.hooked }
 
 // cancelAll ends the timers and the requests.
 func (l *Life) cancelAll() {

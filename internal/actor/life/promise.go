@@ -43,7 +43,7 @@ func (k kept) receive(l *Life, _ time.Time) {
 	}
 	l.promises--
 	if !l.coreEnded {
-		l.runtime.Step(k.promise.request) // even after the stop hook, since only a wrapper sees it
+		l.runtime.Step(Letter{Message: k.promise.request}) // even after the stop hook, since only a wrapper sees it
 	}
 	if l.ending {
 		l.advance()

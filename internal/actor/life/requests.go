@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/scratch"
 )
 
 const (
@@ -144,4 +145,13 @@ func (r *result) receive(l *Life, _ time.Time) {
 	if r.life == l {
 		l.step(r.result)
 	}
+}
+
+// Mark prepares the Step of an actor that has left a request unanswered, so that
+// actors.Returns.Reply can tell the message of this Step from one that the Core has kept.
+func Mark(m actors.Message, out *actors.Outbox) actors.Message {
+	if out.Marked = uint64(out.Asker); out.Marked == 0 {
+		return m
+	}
+	return scratch.WithMark(m, out.Marked)
 }

@@ -45,17 +45,10 @@ func (f *Failures) Add(now time.Time, p *Policy) (backoff time.Duration, exceede
 	return backoff, false
 }
 
-// Default is the policy of a node's kinds that set none.
-var Default = Policy{
-	AfterPanic: true, Backoff: 100 * time.Millisecond, MaxBackoff: time.Second,
-	MaxRestarts: 5, Window: time.Minute, Cooldown: 30 * time.Second,
-}
-
 // Supervisor applies a Policy to the actors of one kind that have no parent. It only knows actors
 // that failed recently, so a healthy actor costs it no memory.
 //
-// The runtime serializes the calls that use Records. Counts and Escalate never do, nor does Admit
-// if the Policy has no Window.
+// The runtime serializes the calls that use Records. Counts and Escalate never do.
 type Supervisor struct {
 	Policy
 	Init    func(previous actors.Core) actors.Message // host.Policy.Init
@@ -153,9 +146,6 @@ type Admission struct {
 // Admit decides whether m may start an actor.
 func (s *Supervisor) Admit(who actors.Address, m actors.Message) (a Admission, ok bool) {
 	_, scheduled := m.(*Restart)
-	if s.Window == 0 { // no failure is recorded
-		return a, !scheduled
-	}
 	r := s.Records[who]
 	if r == nil || !r.down {
 		// A scheduled restart is obsolete if a message has started the actor since its failure.

@@ -58,6 +58,7 @@ type Limits struct {
 	Workers, Queue int
 	Timeout        time.Duration // of a job, from its start
 	OwnMetric      bool          // the Server counts the refused jobs, so the host does not
+	App            bool          // the jobs are an application's, so Close waits for them
 }
 
 // Lane is a queue of jobs. Each service has its own, so a slow one delays no other.

@@ -91,6 +91,7 @@ func (w *wrapper) PanicExcused() bool { return w.skippable }
 
 // Step passes m to the Core, and its requests to the room.
 func (w *wrapper) Step(now time.Time, m actors.Message, out *actors.Outbox) {
+	out.Packs = false // collect reads each effect
 	if last, ok := m.(*LastStep); ok {
 		w.lastStep(now, last, out)
 		return
@@ -233,7 +234,7 @@ func (w *wrapper) collect(s *step, first int, out *actors.Outbox) (stop bool) {
 				s.busy = max(s.busy, millis(e.At))
 			}
 			out.Effects = append(out.Effects, e)
-		case changesChildren(&e): // a replay must rebuild them, since they ended with the previous life
+		case changesChildrenOrStash(&e): // a replay must rebuild them, since they ended with the previous life
 			out.Effects = append(out.Effects, e)
 		case e.Kind == actors.Call, (e.Kind == actors.Send || e.Kind == actors.Start) && e.To != out.Self:
 			if !s.delivery.muted {
@@ -251,9 +252,9 @@ func setsTimer(e *actors.Effect) bool {
 	return keyed
 }
 
-func changesChildren(e *actors.Effect) bool {
+func changesChildrenOrStash(e *actors.Effect) bool {
 	switch e.Value.(type) {
-	case calls.SpawnChild, calls.StopChild:
+	case calls.SpawnChild, calls.StopChild, calls.KillChild, calls.Stash, calls.Unstash:
 		return true
 	}
 	return false

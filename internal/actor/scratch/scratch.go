@@ -1,5 +1,5 @@
-// Package scratch has the part of an actors.Outbox that only the actors of a port.Server use.
-// It lets their Steps count and allocate without a cost per message.
+// Package scratch has the parts of package actors that applications do not use. They let the actors
+// of a port.Server count and allocate without a cost per message, and a host pack and mark messages.
 package scratch
 
 // Space outlasts a Step, and is shared by the Cores that use the same Outbox.
@@ -9,6 +9,10 @@ type Space struct {
 
 	Reused any  // a value that effects may point to until they have been applied
 	InUse  bool // Reused belongs to the current Step
+
+	// A runtime sets these for an application's Step, and Reset clears them.
+	Packs  bool   // it understands a Pack; a wrapper that reads messages clears this
+	Marked uint64 // the question with which it has marked the message; 0 = none
 }
 
 // Counts says what has happened, for metrics. The host collects them after each turn.

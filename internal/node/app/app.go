@@ -46,7 +46,7 @@ func New(kinds []Kind, types map[string]any) (*App, error) {
 	a.warnings.log = slog.New(slog.DiscardHandler)
 	var faults []error
 	for i, k := range kinds {
-		k.setDefaults()
+		k.Policy = k.Policy.WithDefaults()
 		err := k.validate()
 		if slices.ContainsFunc(kinds[:i], func(o Kind) bool { return o.Kind == k.Kind || o.Name == k.Name }) {
 			err = errors.New("an earlier kind has the same name or number; make both unique")

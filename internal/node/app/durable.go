@@ -1,7 +1,6 @@
 package app
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -15,7 +14,7 @@ import (
 // addDurable returns a Spec whose actors keep their state in the database.
 func (a *App) addDurable(spec host.Spec, p *placement) host.Spec {
 	a.durable[spec.Name] = spec.Kind
-	kind := &durable.Kind{Name: spec.Name, New: spec.New, Mailbox: cmp.Or(spec.Mailbox, host.Default().Mailbox)}
+	kind := &durable.Kind{Name: spec.Name, New: spec.New, Mailbox: spec.Mailbox}
 	kind.Predecessors = p.predecessors
 	kind.LastSaveFailed = func(id uint64, err error) { a.warnings.lastSaveFailed(p.name, id, err) }
 	spec.New, spec.Policy.Restart = kind.Wrap, host.Temporary

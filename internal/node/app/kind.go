@@ -3,12 +3,10 @@ package app
 import (
 	"errors"
 	"fmt"
-	"reflect"
 	"regexp"
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/node/membership"
 )
@@ -35,15 +33,6 @@ type Kind struct {
 }
 
 var kindName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,31}$`)
-
-// defaultPolicy has the limits of the built-in kinds that are started on demand.
-func defaultPolicy() host.Policy {
-	p := life.Default
-	return host.Policy{
-		Restart: host.Transient, Backoff: p.Backoff, MaxBackoff: p.MaxBackoff,
-		MaxRestarts: p.MaxRestarts, Window: p.Window, Cooldown: p.Cooldown,
-	}
-}
 
 // validate checks what host.Open does not.
 func (k *Kind) validate() error {
@@ -85,10 +74,4 @@ func builtin(name string) bool {
 		}
 	}
 	return false
-}
-
-func (k *Kind) setDefaults() {
-	if reflect.ValueOf(k.Policy).IsZero() {
-		k.Policy = defaultPolicy()
-	}
 }

@@ -15,6 +15,21 @@ type SpawnChild struct{}
 // StopChild (To) stops a child.
 type StopChild struct{}
 
+// KillChild (To) stops a child before its queued messages.
+type KillChild struct{}
+
+// Stash (Message, Ask) postpones a message until Unstash.
+type Stash struct{}
+
+// Unstash delivers the postponed messages after the Step.
+type Unstash struct{}
+
+// Redeliver (Message, Ask) lets a wrapper give a message that it has held a Step of its own, after this one.
+type Redeliver struct{}
+
+// Shed (Message) lets a wrapper report a message that it has dropped, because too many wait.
+type Shed struct{}
+
 // Leave lets a wrapper end its actor after the Step.
 type Leave uint8
 

@@ -1,0 +1,340 @@
+package host
+
+// The scheduler of an application's dedicated actors.
+//
+// Passing an actor to another thread costs as much as fifty small Steps. A worker therefore runs the
+// actors that its Steps wake, as long as that delays none of them. While its Steps are short, it
+// holds one of Config.Shards lanes, which is a queue of its own. A timer inspects each lane. It
+// shares the queue if another lane is free, and empties it if the worker has stalled.
+//
+// Invariants:
+//
+//	W1 A mailbox that is marked as running is in exactly one place: a worker's hand, its list of
+//	   woken mailboxes, its lane, or the run queue of its kind.
+//	W2 No Step begins while a mailbox waits behind it anywhere but in a lane.
+//	W3 A lane is inspected every inspectEvery, and is emptied at the second inspection of one Step.
+//	   Without a lane, a worker has no timer.
+//	W4 A Step's now is not before that of the actor's previous Step, or the sending of its message.
+//	   Only a worker with a lane skips readings of the clock, and never after an inspection.
+
+import (
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+)
+
+const (
+	// Steps are short if, with their messages, they average less than shortStep over at least paceRun.
+	shortStep = 2 * time.Microsecond
+	paceRun   = 64
+
+	inspectEvery = time.Millisecond
+	// timeSlice is how long a worker runs before other goroutines get its processor.
+	timeSlice = time.Millisecond
+	// recentActors is the size of a worker's cache of receivers.
+	recentActors = 1024
+)
+
+// worker has what the turn of a dedicated actor needs, so that an idle actor holds none of it.
+// All but the fields below mu belong to the goroutine that has borrowed it.
+type worker struct {
+	h       *Host
+	id      uint32
+	out     actors.Outbox
+	baton   baton // for what the Steps send
+	flood   flood
+	away    remoteBatch
+	watches startWatches
+	probe   probe
+	recent  *[recentActors]*lone // nil until it has had a lane, since each blocked Step holds a worker
+
+	woken  []*mailbox
+	keeps  bool // it had a lane when it last looked
+	queued bool // and mailboxes waited there
+
+	now    time.Time
+	left   int       // Steps until the next reading of the clock
+	paced  time.Time // when effort was 0; zero = at the next reading
+	effort int       // Steps and effects
+	short  bool      // the result of the last measurement
+
+	inspected atomic.Bool // set by the inspector, cleared before the next Step
+
+	mu        sync.Mutex
+	hasLane   bool
+	lane      fifo[*mailbox]
+	inspector *time.Timer
+	armed     bool
+}
+
+// workers lends out workers, and counts their lanes.
+type workers struct {
+	idle   sync.Pool
+	lastID atomic.Uint32
+	lanes  atomic.Int32
+}
+
+func (h *Host) borrowWorker() *worker {
+	if w, ok := h.workers.idle.Get().(*worker); ok {
+		return w
+	}
+	w := &worker{h: h, id: h.workers.lastID.Add(1)}
+	w.out.LastID, w.baton.worker, w.probe.watchdog = firstID(), w, &h.watchdog
+	w.flood.sender = &w.out.Self
+	return w
+}
+
+// giveBack ends the loan of a worker that holds no mailbox.
+func (w *worker) giveBack() {
+	if w.keeps {
+		w.leaveLane()
+	}
+	if cap(w.out.Effects) > keepEffects {
+		w.out.Effects = nil
+	}
+	w.left, w.effort, w.paced = 0, 0, time.Time{}
+	w.probe.rest()
+	w.h.workers.idle.Put(w)
+}
+
+// run begins with m, and ends when nothing waits. If the last Step has woken a mailbox that
+// protoactor runs, it returns that.
+func (w *worker) run(m *mailbox) *mailbox {
+	var began time.Time
+	for turns := 1; m != nil && m.lone != nil; turns++ {
+		if w.turn(m, chunkSize) {
+			w.woken = append(w.woken, m)
+		}
+		m = w.next()
+		switch look := !w.keeps || turns%paceRun == 0; {
+		case !look || m == nil:
+		case began.IsZero():
+			began = w.now
+		case w.now.Sub(began) > timeSlice:
+			runtime.Gosched()
+			began, w.left = time.Time{}, 0
+		}
+	}
+	return m
+}
+
+// turn handles chunks until it has handled at least most messages, and reports whether more wait.
+func (w *worker) turn(m *mailbox, most int) (more bool) {
+	defer func() {
+		if v := recover(); v != nil { // a fault of the host; Cores are recovered further in
+			w.h.faults.report(v, "turn", m.lone.Address)
+			more = true
+		}
+	}()
+	w.baton.flood = &w.flood
+	for o := m.lone; ; {
+		work, own, more := m.takeFor(w.id, most > 0)
+		if work == nil {
+			return more
+		}
+		if most -= work.n; !own {
+			w.left = 0
+		}
+		if o.turn(w, work); o.done {
+			o.stopped(&w.baton)
+			return false
+		}
+	}
+}
+
+// beginStep returns the time for a Step.
+func (w *worker) beginStep() time.Time {
+	if len(w.woken) > 0 {
+		w.handOn()
+	}
+	if w.left--; w.left < 0 || w.inspected.Load() {
+		w.readClock()
+	}
+	return w.now
+}
+
+// readClock also decides whether the worker should have a lane.
+func (w *worker) readClock() {
+	w.now = w.h.clock.now()
+	w.probe.advance()
+	inspected := w.inspected.Load()
+	switch {
+	case w.paced.IsZero():
+		w.paced, w.effort = w.now, 0
+	case inspected || !w.keeps && w.effort >= paceRun:
+		w.short = w.now.Sub(w.paced) < time.Duration(w.effort)*shortStep
+		w.paced, w.effort = w.now, 0
+		if w.baton.flood != nil && w.short {
+			w.takeLane()
+		} else {
+			w.leaveLane()
+		}
+	}
+	if inspected {
+		w.inspected.Store(false)
+	}
+	if w.left = 0; w.keeps {
+		w.left = 4 * paceRun
+	}
+}
+
+// wake takes charge of a mailbox that a message of the current Step has marked as running.
+func (w *worker) wake(m *mailbox) {
+	// Applying a wide Step takes long, so other processors may begin meanwhile.
+	if len(w.woken) == paceRun {
+		w.handOn()
+	}
+	w.woken = append(w.woken, m)
+}
+
+// handOn empties the list of woken mailboxes.
+func (w *worker) handOn() {
+	if w.mayKeep() {
+		w.mu.Lock()
+		w.queueWoken()
+		w.mu.Unlock()
+		return
+	}
+	w.scheduleWoken()
+}
+
+// next returns the mailbox that has waited longest, or nil.
+func (w *worker) next() (m *mailbox) {
+	alone := !w.queued && len(w.woken) <= 1
+	if alone || !w.mayKeep() {
+		m = w.lastWoken()
+		w.scheduleWoken()
+		return m
+	}
+	w.mu.Lock()
+	if w.queueWoken(); w.lane.len() > 0 {
+		m = w.lane.pop()
+	}
+	w.queued = w.lane.len() > 0
+	w.mu.Unlock()
+	return m
+}
+
+func (w *worker) lastWoken() (m *mailbox) {
+	if last := len(w.woken) - 1; last >= 0 {
+		m, w.woken[last], w.woken = w.woken[last], nil, w.woken[:last]
+	}
+	return m
+}
+
+func (w *worker) scheduleWoken() {
+	for i, m := range w.woken {
+		m.schedule()
+		w.woken[i] = nil
+	}
+	w.woken = w.woken[:0]
+}
+
+// queueWoken needs mu. The inspector may have taken the lane.
+func (w *worker) queueWoken() {
+	for i, m := range w.woken {
+		if w.hasLane && m.lone != nil {
+			w.lane.push(m)
+		} else {
+			m.schedule()
+		}
+		w.woken[i] = nil
+	}
+	w.woken, w.keeps, w.queued = w.woken[:0], w.hasLane, w.lane.len() > 0
+}
+
+// mayKeep reports whether the worker has a lane, which it takes if it has several actors to run.
+func (w *worker) mayKeep() bool {
+	if wants := !w.keeps && w.short && w.baton.flood != nil && !w.inspected.Load(); wants {
+		w.takeLane()
+	}
+	return w.keeps
+}
+
+// takeLane keeps the worker's lane, or takes one if one is free.
+func (w *worker) takeLane() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.hasLane {
+		taken := w.h.workers.lanes.Load()
+		w.hasLane = int(taken) < w.h.cfg.Shards && w.h.workers.lanes.CompareAndSwap(taken, taken+1)
+	}
+	if w.keeps, w.queued = w.hasLane, w.lane.len() > 0; !w.hasLane || w.armed {
+		return
+	}
+	if w.armed = true; w.inspector == nil {
+		w.recent, w.inspector = new([recentActors]*lone), time.AfterFunc(inspectEvery, w.inspect)
+	} else {
+		w.inspector.Reset(inspectEvery)
+	}
+}
+
+func (w *worker) leaveLane() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.emptyLane()
+	w.keeps, w.queued = false, false
+}
+
+// emptyLane needs mu.
+func (w *worker) emptyLane() {
+	if w.hasLane {
+		w.hasLane = false
+		w.h.workers.lanes.Add(-1)
+	}
+	for w.lane.len() > 0 {
+		w.lane.pop().schedule()
+	}
+}
+
+func (w *worker) inspect() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.armed = w.hasLane && !w.inspected.Swap(true); !w.armed {
+		w.emptyLane()
+		return
+	}
+	w.inspector.Reset(inspectEvery)
+	if laneIsFree := int(w.h.workers.lanes.Load()) < w.h.cfg.Shards; laneIsFree && w.lane.len() > 0 {
+		w.share()
+	}
+}
+
+// share gives the older half of the lane to another goroutine. It needs mu.
+func (w *worker) share() {
+	half := make([]*mailbox, (w.lane.len()+1)/2)
+	for i := range half {
+		half[i] = w.lane.pop()
+	}
+	go func() { // the inspector's goroutine ends at once, so this one gets its processor
+		other := w.h.borrowWorker()
+		other.woken, other.short, other.baton.flood = append(other.woken, half...), true, &other.flood
+		m := other.run(other.next())
+		other.giveBack()
+		m.schedule()
+	}()
+}
+
+// find is lones.find for the worker's Steps. It may return an actor that has ended, whose mailbox is closed.
+func (w *worker) find(to actors.Address) *lone {
+	if w == nil || w.recent == nil {
+		return nil
+	}
+	if o := *w.slot(to); o != nil && o.Address == to {
+		return o
+	}
+	return nil
+}
+
+func (w *worker) remember(o *lone) {
+	if w != nil && w.recent != nil {
+		*w.slot(o.Address) = o
+	}
+}
+
+func (w *worker) slot(a actors.Address) **lone {
+	return &w.recent[(a.ID+uint64(a.Kind)*397)%recentActors]
+}
