@@ -10,11 +10,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/bench/internal/trial"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == childArgument {
+	if _, isChild := trial.ChildArgs(); isChild {
 		main()
 		return
 	}

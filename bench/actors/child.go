@@ -3,15 +3,13 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"runtime"
 	"strconv"
 	"time"
 )
-
-// childArgument is followed by the contender, the workload, n, two ports and a secret.
-const childArgument = "child"
 
 // contender runs the workloads, each of which returns its sum. A ball carries the number of
 // hops left and the sum of those numbers so far; ping-pong is a ring of two.
@@ -37,10 +35,11 @@ type endpoint struct {
 	own, other, secret string
 }
 
-// child is the Go side of process.
+// child is the Go side of a trial.Process, whose results are a sum and its memory in bytes.
+// Its arguments are the contender, the workload, n, two ports and a secret.
 func child(args []string) error {
 	if len(args) != 6 {
-		return fmt.Errorf("%s is for this program's own use", childArgument)
+		return errors.New("child is for this program's own use")
 	}
 	name, n := args[1], must(strconv.Atoi(args[2]))
 	var c contender

@@ -17,7 +17,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/testkit/servers"
+	"github.com/kith-nearby/kith/bench/internal/trial"
 )
 
 const (
@@ -72,8 +72,8 @@ func main() {
 }
 
 func run() error {
-	if len(os.Args) > 1 && os.Args[1] == childArgument {
-		return child(os.Args[2:])
+	if args, isChild := trial.ChildArgs(); isChild {
+		return child(args)
 	}
 	rounds := flag.Int("rounds", 5, "runs of each benchmark; the median is reported")
 	only := flag.String("only", "", "benchmarks to run, as a regular expression, for example -only 'ring|skynet'")
@@ -88,7 +88,7 @@ func run() error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := servers.Require(ctx, os.Stderr, map[string]string{"erlc": "erlang-base"}); err != nil {
+	if err := trial.RequireErlang(ctx, os.Stderr); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(all, workload.usesTLS) {
@@ -106,7 +106,7 @@ func compare(ctx context.Context, all []workload, rounds int, out, progress io.W
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if err := errors.Join(compileErlang(ctx, dir), writeTLSFiles(dir)); err != nil {
+	if err := errors.Join(trial.CompileErlang(ctx, dir, erlangSource), writeTLSFiles(dir)); err != nil {
 		return err
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 1, ' ', 0)
@@ -126,15 +126,10 @@ func compare(ctx context.Context, all []workload, rounds int, out, progress io.W
 		}
 		fmt.Fprintf(table, "| %s\t", w.title)
 		for _, c := range contenders {
-			fmt.Fprintf(table, "| %.0f\t", median(costs[c]))
+			fmt.Fprintf(table, "| %.0f\t", trial.Median(costs[c]))
 		}
-		kith := min(median(costs["sharded"]), median(costs["dedicated"]))
-		fmt.Fprintf(table, "| %.2f\t| %.2f\t|\n", median(costs["erlang"])/kith, median(costs["protoactor"])/kith)
+		kith := min(trial.Median(costs["sharded"]), trial.Median(costs["dedicated"]))
+		fmt.Fprintf(table, "| %.2f\t| %.2f\t|\n", trial.Median(costs["erlang"])/kith, trial.Median(costs["protoactor"])/kith)
 	}
 	return table.Flush()
-}
-
-func median(all []float64) float64 {
-	slices.Sort(all)
-	return (all[(len(all)-1)/2] + all[len(all)/2]) / 2
 }
