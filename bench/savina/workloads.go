@@ -31,26 +31,26 @@ type workload struct {
 
 var workloads = []workload{
 	// Microbenchmarks.
-	{"pingpong", sizes{100, 50_000, 500_000}, triangle, []host.Spec{kind[pinger](rootKind), kind[ponger](pongerKind)}},
-	{"ring", sizes{250, 100_000, 1_000_000}, triangle, []host.Spec{kind[ringRoot](rootKind), kind[ringMember](ringMemberKind)}},
+	{"pingpong", sizes{100, 100_000, 1_000_000}, triangle, []host.Spec{kind[pinger](rootKind), kind[ponger](pongerKind)}},
+	{"ring", sizes{250, 200_000, 2_000_000}, triangle, []host.Spec{kind[ringRoot](rootKind), kind[ringMember](ringMemberKind)}},
 	{"counting", sizes{1000, 100_000, 1_000_000}, func(n int) int { return n }, []host.Spec{kind[countingRoot](rootKind), kind[counter](counterKind)}},
 	{"throughput", sizes{20, 2000, 20_000}, throughputResult, []host.Spec{kind[throughputRoot](rootKind), kind[adder](adderKind)}},
 	{"creation", sizes{200, 20_000, 200_000}, triangle, []host.Spec{kind[creationRoot](rootKind), kind[echo](echoKind)}},
 	{"fibonacci", sizes{12, 20, 25}, fibonacciResult, []host.Spec{kind[fibonacciRoot](rootKind), kind[term](termKind)}},
-	{"chameneos", sizes{300, 20_000, 200_000}, chameneosResult, []host.Spec{kind[mall](rootKind), kind[creature](creatureKind)}},
+	{"chameneos", sizes{300, 50_000, 500_000}, chameneosResult, []host.Spec{kind[mall](rootKind), kind[creature](creatureKind)}},
 	{"big", sizes{10, 500, 5000}, bigResult, []host.Spec{kind[bigRoot](rootKind), kind[peer](peerKind)}},
 
 	// Concurrency.
 	{"dictionary", sizes{200, 2500, 25_000}, dictionaryResult, []host.Spec{kind[dictionaryRoot](rootKind), kind[dictionary](dictionaryKind), kind[client](clientKind)}},
-	{"buffer", sizes{20, 600, 6000}, bufferResult, []host.Spec{kind[bufferManager](rootKind), kind[producer](producerKind), kind[consumer](consumerKind)}},
-	{"philosophers", sizes{20, 1000, 10_000}, philosophersResult, []host.Spec{kind[forkArbiter](rootKind), kind[philosopher](philosopherKind)}},
-	{"barber", sizes{100, 5000, 50_000}, barberResult, []host.Spec{kind[customerFactory](rootKind), kind[waitingRoom](waitingRoomKind), kind[barber](barberKind), kind[customer](customerKind)}},
-	{"smokers", sizes{300, 40_000, 400_000}, smokersResult, []host.Spec{kind[smokersArbiter](rootKind), kind[smoker](smokerKind)}},
-	{"bank", sizes{1000, 15_000, 150_000}, bankResult, []host.Spec{kind[teller](rootKind), kind[account](accountKind)}},
+	{"buffer", sizes{20, 1000, 10_000}, bufferResult, []host.Spec{kind[bufferManager](rootKind), kind[producer](producerKind), kind[consumer](consumerKind)}},
+	{"philosophers", sizes{20, 2000, 20_000}, philosophersResult, []host.Spec{kind[forkArbiter](rootKind), kind[philosopher](philosopherKind)}},
+	{"barber", sizes{100, 8000, 80_000}, barberResult, []host.Spec{kind[customerFactory](rootKind), kind[waitingRoom](waitingRoomKind), kind[barber](barberKind), kind[customer](customerKind)}},
+	{"smokers", sizes{300, 60_000, 600_000}, smokersResult, []host.Spec{kind[smokersArbiter](rootKind), kind[smoker](smokerKind)}},
+	{"bank", sizes{1000, 10_000, 100_000}, bankResult, []host.Spec{kind[teller](rootKind), kind[account](accountKind)}},
 
 	// Parallelism.
 	{"sieve", sizes{2000, 10_000, 100_000}, sieveResult, []host.Spec{kind[sieveRoot](rootKind), kind[filter](filterKind)}},
-	{"trapezoid", sizes{1000, 4000, 40_000}, trapezoidResult, []host.Spec{kind[trapezoidRoot](rootKind), kind[integrator](integratorKind)}},
+	{"trapezoid", sizes{1000, 3000, 30_000}, trapezoidResult, []host.Spec{kind[trapezoidRoot](rootKind), kind[integrator](integratorKind)}},
 	{"queens", sizes{1, 5, 50}, queensResult, []host.Spec{kind[queensMaster](rootKind), kind[solver](solverKind)}},
 	{"radixsort", sizes{200, 10_000, 100_000}, radixSortResult, []host.Spec{kind[sortRoot](rootKind), kind[stage](stageKind)}},
 }
