@@ -34,36 +34,3 @@ func (c *clock) due(t, now time.Time) uint64 {
 
 // at is the time of a tick.
 func (c *clock) at(tick uint64) time.Time { return c.start.Add(time.Duration(tick) * c.grain) }
-
-// stepClock gives the Steps of a turn their time. Reading the clock costs as much as a small
-// Step, so it is read before each of the first Steps, and less often while they prove fast.
-type stepClock struct {
-	clock        *clock
-	now          time.Time
-	stride, left int // Steps per reading, and until the next one
-}
-
-const (
-	maxStride = 16
-	fastSteps = 200 * time.Microsecond // for a whole stride
-)
-
-func (c *stepClock) reset(of *clock) { *c = stepClock{clock: of, now: of.now(), stride: 1, left: 1} }
-
-func (c *stepClock) next() time.Time {
-	if c.left == 0 {
-		c.read()
-	}
-	c.left--
-	return c.now
-}
-
-func (c *stepClock) read() {
-	before := c.now
-	if c.now = c.clock.now(); c.now.Sub(before) < fastSteps {
-		c.stride = min(2*c.stride, maxStride)
-	} else {
-		c.stride = 1
-	}
-	c.left = c.stride
-}

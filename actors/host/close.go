@@ -56,6 +56,10 @@ func (h *Host) shutDown(ctx context.Context) error {
 		h.system.Root.Stop(pid)
 	}
 	for _, s := range h.shards {
+		s.stopping.Store(true)
+		s.do(func() {})
+	}
+	for _, s := range h.shards {
 		first(&err, waitClosed(ctx, s.ended))
 	}
 	first(&err, waitFor(ctx, &h.pool.workers))

@@ -16,25 +16,25 @@ const (
 
 // flood records what a turn of an application's actors has added to mailboxes beyond their bound.
 type flood struct {
-	added  int
-	box    *mailbox // the last of them
-	to     actors.Address
-	sender *actors.Address // the Self of the turn's Outbox
-	from   actors.Address
+	added int
+	box   *mailbox // the last of them
+	to    actors.Address
+	from  actors.Address
 }
 
-func (f *flood) add(n int, box *mailbox, to actors.Address) {
-	f.added, f.box, f.from, f.to = f.added+n, box, *f.sender, to
+func (w *worker) noteFlood(n int, box *mailbox, to actors.Address) {
+	w.flood = flood{added: w.flood.added + n, box: box, to: to, from: w.out.Self}
 }
 
 // slowDown ends a turn that has handled some messages of own, and has added to a flood.
-func (h *Host) slowDown(f *flood, own *mailbox, handled int) {
+func (w *worker) slowDown(own *mailbox, handled int) {
+	h, f := w.h, &w.flood
 	added, flooded := f.added, f.box
 	if _, speak := h.faults.lines.Allow("flood"+f.to.Kind.String(), h.clock.now()); speak {
 		h.log.Warn("an actor is far behind, so its senders are slowed; send less, or set Spec.Mailbox to drop the excess",
 			"actor", h.name(f.to), "queued", flooded.depth.Load(), "sender", h.name(f.from))
 	}
-	*f = flood{sender: f.sender}
+	*f = flood{}
 	// A pause would only prolong the flood that this turn is working off.
 	if catchesUp := own.overBound() && added <= handled; catchesUp {
 		return

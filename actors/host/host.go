@@ -119,6 +119,9 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 	h.dispatcher = newDispatcher(2*cfg.Shards, h.down)
 	h.nursery = newNursery(h.system.Root, h.dispatcher)
 	for n, s := range h.shards {
+		if s.box.process == nil {
+			continue
+		}
 		pid, err := h.nursery.start(fmt.Sprintf("shard:%d", n), s, &s.box)
 		if err != nil {
 			return nil, fmt.Errorf("host: shard %d: %w", n, err)
@@ -228,7 +231,7 @@ func (h *Host) box(to actors.Address) (box *mailbox, high int) {
 		return &s.box, s.kind.high
 	}
 	if o := h.lones.find(to); o != nil {
-		return &o.box, o.kind.high
+		return &o.box, o.box.kind.high
 	}
 	return nil, 0
 }

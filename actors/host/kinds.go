@@ -114,6 +114,7 @@ func (h *Host) register(specs []Spec) error {
 
 func (h *Host) addKind(spec Spec) *kind {
 	k := &kind{Spec: spec, h: h, traits: h.traits[spec.Kind], queue: runQueue{h: h}}
+	k.bounds.kind = k
 	k.supervisor.init(h, k)
 	k.setBounds(&h.cfg)
 	if k.Placement == Sharded {

@@ -13,7 +13,6 @@ import (
 // lone is an actor with a mailbox of its own. All but box belongs to its turn.
 type lone struct {
 	port.Origin
-	kind  *kind
 	core  actors.Core // nil until the first message
 	seat  *loneSeat   // nil = it has no extension
 	alarm uint32      // its place among the alarms, plus one; 0 = none yet
@@ -29,8 +28,8 @@ type lone struct {
 func (o *lone) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *chunk:
-		w := o.kind.h.borrowWorker()
-		w.baton.flood, o.box.baton.effort = nil, int32(m.n)
+		w := o.box.kind.h.borrowWorker()
+		w.runsApp, o.box.baton.effort = false, int32(m.n)
 		o.turn(w, m)
 		o.box.baton.next = w.lastWoken()
 		w.scheduleWoken()
@@ -42,11 +41,20 @@ func (o *lone) Receive(c actor.Context) {
 	}
 }
 
+// work implements owner.
+func (o *lone) work(w *worker, c *chunk) (handled int, ended bool) {
+	handled = c.n
+	if o.turn(w, c); o.done {
+		o.stopped(&w.baton)
+	}
+	return handled, o.done
+}
+
 // stopped follows the turn that left the actor done. b may be nil.
 func (o *lone) stopped(b *baton) {
 	o.gone(b, true)
 	o.box.tally.done.Add(1)
-	o.kind.h.idle.signal()
+	o.box.kind.h.idle.signal()
 }
 
 func (o *lone) turn(w *worker, work *chunk) {
@@ -66,11 +74,8 @@ func (o *lone) turn(w *worker, work *chunk) {
 		o.box.tally.posted.Add(1) // Quiesce waits for gone, which may send Down
 	}
 	work.free()
-	if o.kind.traits.Private {
+	if o.box.kind.traits.Private {
 		h.collect(&w.out.Counts)
-	}
-	if w.flood.added > 0 {
-		h.slowDown(&w.flood, &o.box, handled)
 	}
 	o.box.settle(handled, 0)
 	h.idle.signal()
@@ -106,7 +111,7 @@ func (o *lone) deliver(w *worker, d delivery) {
 
 // start makes the Core, and delivers the starting message.
 func (o *lone) start(w *worker, c *control) {
-	core, first, pending := w.h.spawn(o.kind, o.ID, w.beginStep(), c)
+	core, first, pending := w.h.spawn(o.box.kind, o.ID, w.beginStep(), c)
 	if o.core, o.done = core, core == nil; o.done {
 		return
 	}
@@ -146,26 +151,28 @@ func (o *lone) step(w *worker, core actors.Core, m actors.Message) {
 
 // run is one Step and its effects, and says whether the actor ends with it.
 func (o *lone) run(w *worker, core actors.Core, m actors.Message) (ends bool, why actors.ExitReason) {
+	returned := false
 	defer func() {
-		if v := recover(); v != nil {
+		if !returned { // cheaper than recover
 			ends, why = true, actors.Panicked
-			w.h.panicked(v, o.core, o.Address, m)
+			w.h.panicked(recover(), o.core, o.Address, m)
 			w.away.flush(w.h)
 		}
 	}()
 	now := w.beginStep()
-	w.probe.handles(o.kind, m)
-	if w.out.Packs = !o.kind.traits.Private; o.keeps {
+	w.probe.handles(o.box.kind, m)
+	if w.out.Packs = !o.box.kind.traits.Private; o.keeps {
 		m = life.Mark(m, &w.out)
 	}
 	core.Step(now, m, &w.out)
 	ends, why = o.apply(w, now)
 	w.away.flush(w.h)
+	returned = true
 	return ends, why
 }
 
 func (o *lone) arm(at time.Time) {
-	h := o.kind.h
+	h := o.box.kind.h
 	if o.alarm == 0 {
 		o.alarm = h.alarms.add(alarm{box: &o.box}) + 1
 	}
@@ -180,7 +187,7 @@ func (o *lone) arm(at time.Time) {
 // gone ends the actor once protoactor has let go of its name. What came for it
 // meanwhile goes to a new life if it asks for one (revive), else it is dropped.
 func (o *lone) gone(b *baton, revive bool) {
-	k, h := o.kind, o.kind.h
+	k, h := o.box.kind, o.box.kind.h
 	if o.alarm != 0 {
 		h.alarms.remove(o.alarm - 1)
 	}

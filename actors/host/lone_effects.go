@@ -94,7 +94,7 @@ func (o *lone) send(w *worker, given actors.Address, m actors.Message, start boo
 		to = o.extension().place(to, given)
 	}
 	switch {
-	case start && !o.kind.traits.Plain && w.watches.has(given, w.out.Effects[k:]):
+	case start && !o.box.kind.traits.Plain && w.watches.has(given, w.out.Effects[k:]):
 		w.away.flush(h)
 		h.startMonitored(w, o.Address, given, to, m)
 	case to.Node != 0:
@@ -141,7 +141,7 @@ func (w *worker) postRun(to actors.Address, run []packed) bool {
 	}
 	got := o.box.postRun(&w.baton, run)
 	if got == flooded {
-		w.flood.add(len(run), &o.box, to)
+		w.noteFlood(len(run), &o.box, to)
 	}
 	return got != refused
 }

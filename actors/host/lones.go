@@ -61,11 +61,11 @@ func (l *lones) addLocked(s *loneStripe, a actors.Address) *lone {
 		s.last = 1
 	}
 	k := l.h.kinds[a.Kind]
-	o := &lone{kind: k, Origin: port.Origin{Address: a, Incarnation: s.last}}
+	o := &lone{Origin: port.Origin{Address: a, Incarnation: s.last}}
 	if o.box.bounds = &k.bounds; k.traits.Registered {
 		o.box.process = new(process)
 	} else {
-		o.box.lone, o.box.running = o, true
+		o.box.owner, o.box.running = o, true
 	}
 	if s.all == nil {
 		s.all = map[uint64]*lone{}

@@ -110,7 +110,7 @@ const (
 type mailbox struct {
 	*bounds
 	*process       // nil if workers run it
-	lone     *lone // its owner, if workers run it
+	owner    owner // of one that workers run
 	depth    atomic.Int64
 	gated    atomic.Bool // gate may be set
 
@@ -126,6 +126,7 @@ type mailbox struct {
 
 // bounds is what the mailboxes of a kind's dedicated actors share. Each shard has its own.
 type bounds struct {
+	kind     *kind
 	limit    int  // 0 = none
 	lossless bool // an application's actors may exceed limit
 	low      int  // the gate opens when depth falls to it
@@ -139,7 +140,7 @@ func (m *bounds) admits(b *baton, depth, n int) outcome {
 	switch {
 	case m.limit == 0 || depth+n <= m.limit:
 		return accepted
-	case m.lossless && b != nil && b.flood != nil && depth+n <= life.Unbounded.Ceiling:
+	case m.lossless && b.fromApp() && depth+n <= life.Unbounded.Ceiling:
 		return flooded
 	}
 	return refused

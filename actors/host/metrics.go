@@ -61,7 +61,7 @@ func newMetrics() *metrics {
 		Namespace: namespace, Name: "actor_last_crash_timestamp_seconds", Help: "Time and code location of the last panic, by kind; 0 if there was none.",
 	}, []string{"kind", "site"})
 	m.turns = m.auto.NewHistogram(prometheus.HistogramOpts{
-		Namespace: namespace, Name: "turn_messages", Help: "Messages handled in one turn of a shard.",
+		Namespace: namespace, Name: "turn_messages", Help: "Messages handled in one turn of a shard of users.",
 		Buckets: []float64{1, 4, 16, 64, 256, 1024, 4096},
 	})
 	return m

@@ -21,7 +21,7 @@ func (h *Host) sendWith(b *baton, to actors.Address, d delivery, start bool) err
 	}
 	switch s.box.postWith(b, d, false) {
 	case flooded:
-		b.flood.add(1, &s.box, to)
+		b.worker.noteFlood(1, &s.box, to)
 		return nil
 	case refused:
 		h.dropDelivery(to.Kind, d, boxFull)
@@ -100,7 +100,7 @@ func (h *Host) sendLone(b *baton, to actors.Address, d delivery, start bool) err
 		case accepted:
 			return nil
 		case flooded:
-			b.flood.add(1, &o.box, to)
+			w.noteFlood(1, &o.box, to)
 			return nil
 		case refused:
 			h.dropDelivery(to.Kind, d, boxFull)

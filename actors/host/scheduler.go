@@ -1,6 +1,6 @@
 package host
 
-// The scheduler of an application's dedicated actors.
+// The scheduler of an application's actors. It runs the mailboxes of dedicated actors and of shards alike.
 //
 // Passing an actor to another thread costs as much as fifty small Steps. A worker therefore runs the
 // actors that its Steps wake, as long as that delays none of them. While its Steps are short, it
@@ -38,11 +38,18 @@ const (
 	recentActors = 1024
 )
 
-// worker has what the turn of a dedicated actor needs, so that an idle actor holds none of it.
+// owner is a dedicated actor or a shard.
+type owner interface {
+	// work handles a chunk. It returns the number of deliveries, and whether the owner has ended.
+	work(*worker, *chunk) (handled int, ended bool)
+}
+
+// worker has what a turn needs, so that an idle actor holds none of it. A Registered actor borrows one too.
 // All but the fields below mu belong to the goroutine that has borrowed it.
 type worker struct {
 	h       *Host
 	id      uint32
+	runsApp bool // rather than a Registered actor
 	out     actors.Outbox
 	baton   baton // for what the Steps send
 	flood   flood
@@ -83,7 +90,6 @@ func (h *Host) borrowWorker() *worker {
 	}
 	w := &worker{h: h, id: h.workers.lastID.Add(1)}
 	w.out.LastID, w.baton.worker, w.probe.watchdog = firstID(), w, &h.watchdog
-	w.flood.sender = &w.out.Self
 	return w
 }
 
@@ -104,7 +110,7 @@ func (w *worker) giveBack() {
 // protoactor runs, it returns that.
 func (w *worker) run(m *mailbox) *mailbox {
 	var began time.Time
-	for turns := 1; m != nil && m.lone != nil; turns++ {
+	for turns := 1; m != nil && m.process == nil; turns++ {
 		if w.turn(m, chunkSize) {
 			w.woken = append(w.woken, m)
 		}
@@ -123,24 +129,28 @@ func (w *worker) run(m *mailbox) *mailbox {
 
 // turn handles chunks until it has handled at least most messages, and reports whether more wait.
 func (w *worker) turn(m *mailbox, most int) (more bool) {
+	returned := false
 	defer func() {
-		if v := recover(); v != nil { // a fault of the host; Cores are recovered further in
-			w.h.faults.report(v, "turn", m.lone.Address)
+		if !returned { // a fault of the host; Cores are recovered further in
+			w.h.faults.report(recover(), "turn", w.out.Self)
 			more = true
 		}
 	}()
-	w.baton.flood = &w.flood
-	for o := m.lone; ; {
+	for w.runsApp = true; ; {
 		work, own, more := m.takeFor(w.id, most > 0)
-		if work == nil {
+		if returned = work == nil; returned {
 			return more
 		}
-		if most -= work.n; !own {
+		if !own {
 			w.left = 0
 		}
-		if o.turn(w, work); o.done {
-			o.stopped(&w.baton)
+		handled, ended := m.owner.work(w, work)
+		if returned = ended; ended {
+			w.flood = flood{}
 			return false
+		}
+		if most -= handled; w.flood.added > 0 {
+			w.slowDown(m, handled)
 		}
 	}
 }
@@ -167,7 +177,7 @@ func (w *worker) readClock() {
 	case inspected || !w.keeps && w.effort >= paceRun:
 		w.short = w.now.Sub(w.paced) < time.Duration(w.effort)*shortStep
 		w.paced, w.effort = w.now, 0
-		if w.baton.flood != nil && w.short {
+		if w.runsApp && w.short {
 			w.takeLane()
 		} else {
 			w.leaveLane()
@@ -236,7 +246,7 @@ func (w *worker) scheduleWoken() {
 // queueWoken needs mu. The inspector may have taken the lane.
 func (w *worker) queueWoken() {
 	for i, m := range w.woken {
-		if w.hasLane && m.lone != nil {
+		if w.hasLane && m.process == nil {
 			w.lane.push(m)
 		} else {
 			m.schedule()
@@ -248,7 +258,7 @@ func (w *worker) queueWoken() {
 
 // mayKeep reports whether the worker has a lane, which it takes if it has several actors to run.
 func (w *worker) mayKeep() bool {
-	if wants := !w.keeps && w.short && w.baton.flood != nil && !w.inspected.Load(); wants {
+	if wants := !w.keeps && w.short && w.runsApp && !w.inspected.Load(); wants {
 		w.takeLane()
 	}
 	return w.keeps
@@ -311,7 +321,7 @@ func (w *worker) share() {
 	}
 	go func() { // the inspector's goroutine ends at once, so this one gets its processor
 		other := w.h.borrowWorker()
-		other.woken, other.short, other.baton.flood = append(other.woken, half...), true, &other.flood
+		other.woken, other.short, other.runsApp = append(other.woken, half...), true, true
 		m := other.run(other.next())
 		other.giveBack()
 		m.schedule()

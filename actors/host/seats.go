@@ -41,7 +41,7 @@ func (s *shard) extended(i uint32, id uint64, c *control) bool {
 	x := s.extension(i)
 	if signal, ok := x.signalOf(c); ok {
 		if x != nil || c.start {
-			s.seat(i).Receive(s.clock.next(), signal)
+			s.seat(i).Receive(s.stepTime(), signal)
 		}
 		return true
 	}
@@ -109,7 +109,7 @@ func (o *lone) seated(w *worker) *loneSeat {
 	if o.seat == nil {
 		x := &loneSeat{lone: o}
 		x.h, x.address, x.box, x.sender = w.h, o.Address, &o.box, x
-		x.Init(x, x.address, life.Strategy(o.kind.Strategy))
+		x.Init(x, x.address, life.Strategy(o.box.kind.Strategy))
 		o.seat = x
 	}
 	o.seat.worker = w

@@ -1,7 +1,6 @@
 package host
 
 import (
-	"math"
 	"reflect"
 	"slices"
 	"sync/atomic"
@@ -13,11 +12,11 @@ import (
 	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/port"
 	"github.com/kith-nearby/kith/internal/actor/scratch"
+	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
-// shard is one protoactor actor that runs many Cores of one kind, as a scheduler of
-// the BEAM runs many processes. All but the fields that say otherwise belong to
-// its turn.
+// shard runs many Cores of one kind from one mailbox, as a scheduler of the BEAM runs many processes.
+// That of a Registered kind is a protoactor actor. All but the fields that say otherwise belong to its turn.
 type shard struct {
 	h         *Host
 	kind      *kind
@@ -33,14 +32,10 @@ type shard struct {
 	beyond    remoteBatch // what they send to other nodes
 	starting  int         // the route that holds a start which has not left, see leaveBy
 	starts    bool        // local may hold a start of an application's actor
-	through   baton       // for what they send to dedicated actors
-	flood     flood
 	watches   startWatches
-	probe     *probe    // nil unless the kind is an application's
-	probed    time.Time // when it last advanced
-	out       actors.Outbox
-	clock     stepClock
-	senders   stepClock // of the shard that holds the baton for this one
+	out       *actors.Outbox // the worker's, if it has one
+	worker    *worker        // of the current turn; nil if the kind is Registered
+	now       time.Time
 	tick      uint64
 	batch     [deliveryRun]delivery // taken from local
 	ahead     [64]candidate         // of the next deliveries, see warm
@@ -50,12 +45,13 @@ type shard struct {
 	lapse     time.Time             // see port.Fencer
 	seats     map[uint32]*shardSeat // by record, of the actors that have an extension
 
-	box     mailbox       // any goroutine
-	running atomic.Int64  // any goroutine may read
-	timers  atomic.Int64  // any goroutine may read
-	due     atomic.Uint64 // tick of its next timer; the pulse reads it
-	kicked  atomic.Bool   // a kick is on its way; the pulse and the turn set it
-	ended   chan struct{}
+	box      mailbox       // any goroutine
+	running  atomic.Int64  // any goroutine may read
+	timers   atomic.Int64  // any goroutine may read
+	due      atomic.Uint64 // tick of its next timer; the pulse reads it
+	kicked   atomic.Bool   // a kick is on its way; the pulse and the turn set it
+	stopping atomic.Bool   // the host closes
+	ended    chan struct{}
 }
 
 const (
@@ -73,11 +69,12 @@ const (
 
 func newShard(h *Host, k *kind, number int) *shard {
 	s := &shard{h: h, kind: k, number: number, place: len(h.shards) + number, ended: make(chan struct{})}
-	s.out.Self.Kind, s.out.LastID = k.Kind, firstID()
-	s.out.Shared = new(scratch.Shared)
-	s.box.bounds, s.box.process = &bounds{limit: k.limit, lossless: k.lossless, low: k.low}, new(process)
-	if s.through.passive = true; !k.traits.Private {
-		s.through.flood, s.flood.sender, s.probe = &s.flood, &s.out.Self, &probe{watchdog: &h.watchdog}
+	s.box.bounds = &bounds{kind: k, limit: k.limit, lossless: k.lossless, low: k.low}
+	if k.traits.Registered {
+		s.box.process, s.out = new(process), &actors.Outbox{Self: k.address(0), LastID: firstID()}
+		s.out.Shared = new(scratch.Shared)
+	} else {
+		s.box.owner = s
 	}
 	s.due.Store(never)
 	return s
@@ -87,30 +84,47 @@ func newShard(h *Host, k *kind, number int) *shard {
 func (s *shard) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *chunk:
-		s.turn(m)
+		outdated := s.outdated()
+		s.now = s.h.clock.now()
+		handled := s.turn(m, outdated)
+		s.box.baton.effort = int32(handled)
 	case *actor.Stopped:
 		s.end()
 	}
 }
 
+// work implements owner.
+func (s *shard) work(w *worker, c *chunk) (handled int, ended bool) {
+	if s.stopping.Load() {
+		s.box.hold(c.items[:c.n])
+		c.free()
+		s.end()
+		return 0, true
+	}
+	s.worker, s.out, s.now = w, &w.out, w.beginStep()
+	w.out.Self.Kind = s.kind.Kind
+	return s.turn(c, nil), false
+}
+
+// stepTime returns the time for a Step. For Brief ones, a reading of the clock would stall their overlapping cache misses.
+func (s *shard) stepTime() time.Time {
+	if s.worker != nil {
+		s.now = s.worker.beginStep()
+	} else if !s.kind.traits.Brief {
+		s.now = s.h.clock.now()
+	}
+	return s.now
+}
+
 // turn works through c, and through what its Cores send each other meanwhile.
-func (s *shard) turn(c *chunk) {
-	outdated := s.outdated()
-	// A single message that came with the baton continues its sender's turn, and shares its clock.
-	if s.box.baton.passed && c.n == 1 && s.senders.clock != nil && !s.senders.now.Before(s.clock.now) {
-		s.clock = s.senders
-	} else {
-		s.clock.reset(&s.h.clock)
+func (s *shard) turn(c *chunk, outdated []transit.Delivery) (handled int) {
+	if s.worker == nil || s.wheel.Len() > 0 {
+		s.tick = s.h.clock.passed(s.now)
 	}
-	s.senders.clock = nil
-	if s.kind.traits.Brief { // a reading would stall the overlapping cache misses of the Steps
-		s.clock.left = math.MaxInt
-	}
-	s.tick = s.h.clock.passed(s.clock.now)
 	for _, d := range outdated {
 		s.deliver(delivery{d.To.ID, d.Message}, 0)
 	}
-	handled := s.drainStarts()
+	handled = s.drainStarts()
 	handled += s.wakeDue()
 	for some := range slices.Chunk(c.items[:c.n], deliveryRun) {
 		s.deliverAll(some)
@@ -120,21 +134,16 @@ func (s *shard) turn(c *chunk) {
 	done := c.n
 	c.free()
 	s.flushAll()
-	s.box.baton.effort = int32(handled)
-	s.h.collect(&s.out.Counts)
-	s.h.metrics.turns.Observe(float64(handled))
+	if s.worker == nil {
+		s.h.collect(&s.out.Counts)
+		s.h.metrics.turns.Observe(float64(handled))
+	}
 	s.publish()
 	more := s.local.len() - s.reported
 	s.reported += more
-	if s.probe != nil {
-		s.probe.rest()
-		s.probed = time.Time{}
-	}
 	s.box.settle(done, more)
-	if s.flood.added > 0 {
-		s.h.slowDown(&s.flood, &s.box, handled)
-	}
 	s.h.idle.signal()
+	return handled
 }
 
 // publish tells the pulse when the next timer is due, and comes back at once if
@@ -212,7 +221,7 @@ func (s *shard) sweepWith(m actors.Message, pace uint64, grouped bool) {
 // drain ends early once it has added to a flood, so that the shard pauses soon.
 func (s *shard) drain(most int) (handled int) {
 	for handled < most && s.local.len() > 0 {
-		if handled += s.drainRun(most - handled); s.flood.added > 0 {
+		if handled += s.drainRun(most - handled); s.worker != nil && s.worker.flood.added > 0 {
 			break
 		}
 	}
@@ -301,7 +310,7 @@ func (s *shard) start(id uint64, c *control) {
 		s.h.dropControl(s.kind.address(id), c, noFactory)
 		return
 	}
-	core, first, pending := s.h.spawn(s.kind, id, s.clock.now, c)
+	core, first, pending := s.h.spawn(s.kind, id, s.stepTime(), c)
 	if core == nil {
 		return
 	}
@@ -333,7 +342,7 @@ func (s *shard) stepAs(core actors.Core, i uint32, r *record, m actors.Message) 
 	ends, why := s.run(core, i, r, m)
 	if s.out.Asker != 0 {
 		s.h.asks.handed(s.out.Asker)
-		if s.out.Asker = 0; s.probe != nil {
+		if s.out.Asker = 0; !s.kind.traits.Private {
 			s.seat(i).keeps = true
 		}
 	}
@@ -353,30 +362,33 @@ func (s *shard) stepAs(core actors.Core, i uint32, r *record, m actors.Message) 
 
 // run is one Step and its effects, and says whether the actor ends with it.
 func (s *shard) run(core actors.Core, i uint32, r *record, m actors.Message) (ends bool, why actors.ExitReason) {
+	returned := false
 	defer func() {
-		if v := recover(); v != nil {
+		if !returned { // cheaper than recover
 			ends, why = true, actors.Panicked
-			s.h.panicked(v, r.core, s.kind.address(r.id), m)
+			s.h.panicked(recover(), r.core, s.kind.address(r.id), m)
 		}
 	}()
 	s.out.Self.ID = r.id
-	now := s.clock.next()
-	if s.probe != nil {
-		m = s.beginAppStep(i, now, m)
+	if s.worker != nil {
+		m = s.beginAppStep(i, m)
+	} else if !s.kind.traits.Brief {
+		s.stepTime()
 	}
-	core.Step(now, m, &s.out)
-	return s.apply(i, r)
+	core.Step(s.now, m, s.out)
+	ends, why = s.apply(i, r)
+	returned = true
+	return ends, why
 }
 
 // beginAppStep does what only the Steps of an application need, and returns the message for the Core.
-func (s *shard) beginAppStep(i uint32, now time.Time, m actors.Message) actors.Message {
-	if now != s.probed { // any new reading counts, so Equal is not needed
-		s.probed = now
-		s.probe.advance()
-	}
-	s.probe.handles(s.kind, m)
+func (s *shard) beginAppStep(i uint32, m actors.Message) actors.Message {
+	w := s.worker
+	s.now = w.beginStep()
+	w.effort += 2
+	w.probe.handles(s.kind, m)
 	if s.out.Packs = true; s.out.Asker != 0 && s.seats[i] != nil && s.seats[i].keeps {
-		return life.Mark(m, &s.out)
+		return life.Mark(m, s.out)
 	}
 	return m
 }
@@ -406,7 +418,7 @@ func (s *shard) end() {
 	}
 	s.directory, s.wheel, s.local, s.rounds, s.seats = directory{}, timingWheel{}, backlog{}, nil, nil
 	clear(s.ahead[:])
-	s.out.Shared = nil
+	s.out, s.worker = nil, nil
 	s.running.Store(0)
 	s.timers.Store(0)
 	close(s.ended)

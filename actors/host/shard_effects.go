@@ -23,7 +23,7 @@ func (s *shard) apply(i uint32, r *record) (ends bool, why actors.ExitReason) {
 			s.sendFrom(i, e.To, m, e.Kind == actors.Start, k)
 		case actors.Reply:
 			s.leaveBy(atOnce, false)
-			if d, ok := s.h.reply(&s.out, e); ok {
+			if d, ok := s.h.reply(s.out, e); ok {
 				s.send(d.To, d.Message, false)
 			}
 		case actors.Monitor, actors.Demonitor:
@@ -31,7 +31,7 @@ func (s *shard) apply(i uint32, r *record) (ends bool, why actors.ExitReason) {
 				s.send(d.To, d.Message, false)
 			}
 		case actors.Timer:
-			s.wheel.Arm(i, s.h.clock.due(e.At, s.clock.now))
+			s.wheel.Arm(i, s.h.clock.due(e.At, s.now))
 		case actors.Stop:
 			return true, actors.Stopped
 		default:
@@ -43,6 +43,8 @@ func (s *shard) apply(i uint32, r *record) (ends bool, why actors.ExitReason) {
 				for _, d := range p.Items[:p.N] {
 					s.sendFrom(i, actors.Address{Kind: actors.Kind(d.Kind), ID: d.ID}, d.Message, d.Start, k)
 				}
+				s.worker.effort += p.N
+				s.worker.beginStep() // to the scheduler, each pack is a Step
 				continue
 			}
 			if !life.Handles(e.Value) {
@@ -53,13 +55,21 @@ func (s *shard) apply(i uint32, r *record) (ends bool, why actors.ExitReason) {
 				continue
 			}
 			x := s.seat(i)
-			if !x.call(s.clock.now, s.origin(r), e) {
+			if !x.call(s.now, s.origin(r), e) {
 				return true, actors.Panicked
 			}
 			ends = x.Unsettled()
 		}
 	}
 	return ends, leaving
+}
+
+// baton returns that for messages in the middle of a turn, which may be nil.
+func (s *shard) baton() *baton {
+	if s.worker == nil {
+		return nil
+	}
+	return &s.worker.baton
 }
 
 func (s *shard) origin(r *record) port.Origin {
@@ -121,7 +131,7 @@ func (s *shard) send(to actors.Address, m actors.Message, start bool) {
 	switch {
 	case other == nil:
 		s.leaveBy(atOnce, false)
-		_ = s.h.sendLone(&s.through, to, delivery{to.ID, m}, start)
+		_ = s.h.sendLone(s.baton(), to, delivery{to.ID, m}, start)
 		return
 	case other.kind.limit > 0 && !s.admitted(other, to, m):
 		return
@@ -140,7 +150,7 @@ func (s *shard) send(to actors.Address, m actors.Message, start bool) {
 	if c.add(delivery{to.ID, m}); c.full() {
 		s.handOver(other.place)
 		// The shards of one kind can occupy all processors, while another kind's queue only grows.
-		if other.kind != s.kind && other.box.depth.Load() > yieldDepth {
+		if s.worker == nil && other.kind != s.kind && other.box.depth.Load() > yieldDepth {
 			runtime.Gosched()
 		}
 	}
@@ -148,7 +158,7 @@ func (s *shard) send(to actors.Address, m actors.Message, start bool) {
 
 // handOver flushes a chunk in the middle of a turn.
 func (s *shard) handOver(place int) {
-	if s.flush(nil, place); s.away[place] == nil {
+	if s.flush(s.baton(), place); s.away[place] == nil {
 		s.away[place] = newChunk(largest)
 	}
 }
@@ -162,10 +172,10 @@ func (s *shard) admitted(other *shard, to actors.Address, m actors.Message) bool
 	} else if c := s.away[other.place]; c != nil {
 		n += c.n
 	}
-	switch got := other.box.admits(&s.through, n, 1); {
+	switch got := other.box.admits(s.baton(), n, 1); {
 	case got == accepted || (delivery{to.ID, m}).exempt():
 	case got == flooded:
-		s.flood.add(1, &other.box, to)
+		s.worker.noteFlood(1, &other.box, to)
 	default:
 		s.h.dropDelivery(to.Kind, delivery{to.ID, m}, boxFull)
 		return false
@@ -180,9 +190,6 @@ func (s *shard) flush(b *baton, place int) {
 		return
 	}
 	c, taken := other.box.postChunk(b, c)
-	if b != nil && b.next == &other.box && !s.kind.traits.Brief {
-		other.senders = s.clock
-	}
 	if !taken {
 		s.h.dropAll(other.kind.Kind, c.items[:c.n], afterStop)
 		c.free()
@@ -195,8 +202,12 @@ func (s *shard) flush(b *baton, place int) {
 func (s *shard) flushAll() {
 	s.starting = atOnce // nothing on another route is later than the start, so any order is right
 	s.beyond.flush(s.h)
+	b := s.baton()
+	if b == nil {
+		b = &s.box.baton
+	}
 	for _, n := range s.touched {
-		s.flush(&s.box.baton, n)
+		s.flush(b, n)
 		if c := s.away[n]; c != nil {
 			c.free()
 			s.away[n] = nil

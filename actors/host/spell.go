@@ -5,18 +5,15 @@ import "runtime"
 // baton lets a goroutine that is about to be idle run the mailbox that it has just woken.
 // Waking another goroutine for it would cost several times as much as a message.
 type baton struct {
-	next    *mailbox // marked as running; the holder must run it or schedule it
-	worker  *worker  // takes all woken mailboxes instead; may be nil
-	flood   *flood   // nil unless an application's actor sends
-	effort  int32    // deliveries of the last turn
-	passed  bool     // this turn directly follows the one that woke the mailbox
-	passive bool     // its holder has more to do, and takes no mailbox
+	next   *mailbox // marked as running; the holder must run it or schedule it
+	worker *worker  // takes all woken mailboxes instead; may be nil
+	effort int32    // deliveries of the last turn
 }
 
 // take reports whether b takes charge of m. A nil baton never does.
 func (b *baton) take(m *mailbox) bool {
 	switch {
-	case b == nil || b.passive || b.next != nil:
+	case b == nil || b.next != nil:
 		return false
 	case b.worker != nil:
 		b.worker.wake(m)
@@ -34,6 +31,9 @@ func (b *baton) workerOf() *worker {
 	return b.worker
 }
 
+// fromApp reports whether one of an application's actors sends with b.
+func (b *baton) fromApp() bool { return b.workerOf() != nil && b.worker.runsApp }
+
 func (b *baton) workerID() uint32 {
 	if w := b.workerOf(); w != nil {
 		return w.id
@@ -49,8 +49,8 @@ const fullTurn = 64
 func (m *mailbox) schedule() {
 	switch {
 	case m == nil:
-	case m.lone != nil:
-		m.lone.kind.queue.push(m)
+	case m.process == nil:
+		m.kind.queue.push(m)
 	default:
 		m.dispatcher.Schedule(m.run)
 	}
@@ -61,22 +61,20 @@ func (m *mailbox) schedule() {
 func (m *mailbox) run() {
 	var next *mailbox
 	for effort := 0; m != nil; {
-		if m.lone != nil {
-			w := m.lone.kind.h.borrowWorker()
+		if m.process == nil {
+			w := m.kind.h.borrowWorker()
 			m = w.run(m)
 			w.giveBack()
 			continue
 		}
 		system, work := m.take()
 		if system == nil && work == nil {
-			if m, next = next, nil; m != nil && m.process != nil {
-				m.baton.passed = true
-			}
+			m, next = next, nil
 			continue
 		}
 		next.schedule()
 		if effort >= m.dispatcher.Throughput()*fullTurn {
-			effort, m.baton.passed = 0, false
+			effort = 0
 			runtime.Gosched()
 		}
 		b := m.invoke(system, work)
@@ -86,8 +84,8 @@ func (m *mailbox) run() {
 
 // runOnce is run for a caller that has work of its own: other goroutines do all but the first turn.
 func (m *mailbox) runOnce() {
-	if m.lone != nil {
-		w := m.lone.kind.h.borrowWorker()
+	if m.process == nil {
+		w := m.kind.h.borrowWorker()
 		if w.turn(m, 1) {
 			m.schedule()
 		}

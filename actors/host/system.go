@@ -84,7 +84,7 @@ func (n *nursery) start(name string, who actor.Actor, box *mailbox) (*actor.PID,
 // An application's actors may be many and short-lived, so workers run them without an entry in
 // protoactor's registry, which would double the cost of each. b may be nil.
 func (h *Host) spawnLone(b *baton, o *lone) {
-	if o.box.lone != nil {
+	if o.box.process == nil {
 		if !b.take(&o.box) {
 			o.box.schedule()
 		}
