@@ -18,10 +18,10 @@ func (n *Node) openRecorder(context.Context) (closer, error) {
 		Store: n.store, Now: n.now, Log: n.log, Postgres: n.cfg.Store.Postgres(), KeepArrivals: n.cfg.Presence.KeepArrivals,
 		Rules: store.AlertRules{Mutual: n.cfg.Presence.Mutual, Push: n.pushPort() != nil, MaxWaiting: webhook.MaxWaiting},
 		Stored: func(ctx context.Context) {
-			n.common.webhooks.Wake()
+			n.common.Webhooks.Wake()
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
-			_ = n.common.changes.Sync(ctx) // otherwise a later poll delivers it
+			_ = n.common.Changes.Sync(ctx) // otherwise a later poll delivers it
 		},
 		StoredSOS: n.prompter.Prompt,
 	}, n.metrics)
@@ -40,8 +40,8 @@ func (n *Node) openAlerts(context.Context) (closer, error) {
 	if n.cfg.Presence.Far {
 		n.alerts.Visible = live.Far{Host: n.host}.Friends
 	}
-	stop := n.whenNotifying(func() func() { return n.common.election.Lead("silences", n.alerts.WatchSilences(n.accounts)) })
-	stopCrossings, stopExpiry := n.common.election.Lead("crossings", n.alerts.ConfirmCrossings()), task.Start(context.Background(), n.alerts.ExpireArrivals, n.alerts.RepairSOS)
+	stop := n.whenNotifying(func() func() { return n.common.Election.Lead("silences", n.alerts.WatchSilences(n.accounts)) })
+	stopCrossings, stopExpiry := n.common.Election.Lead("crossings", n.alerts.ConfirmCrossings()), task.Start(context.Background(), n.alerts.ExpireArrivals, n.alerts.RepairSOS)
 	return n.flushing(func() { stopExpiry(); stopCrossings(); stop() }, func(context.Context) error {
 		n.host.SendAll(protocol.UserKind, &protocol.Closing{})
 		return nil

@@ -29,7 +29,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 	if n.cfg.Presence.Far {
 		far = live.Far{Host: n.host}
 	}
-	follow := links.Service{Store: n.store, Rooms: n.rooms, Sync: n.common.changes.Sync}
+	follow := links.Service{Store: n.store, Rooms: n.rooms, Sync: n.common.Changes.Sync}
 	logins := changes.Logins{Accounts: n.holds.Accounts(n.accounts), Changes: n.changes, Read: n.store.ArrivalOf, Here: n.views.Here}
 	needs := socket.SocketPorts{Viewers: follow, Keys: n.keys, Far: far, Live: actorsOf, Accounts: logins, Readiness: status.Admission{Of: n.ready}, Strangers: n.strangersPort(), Router: n.router, Rooms: n.holds.Rooms(n.rooms), SOS: n.holds.SOS(n.alerts)}
 	sockets := socket.NewSockets(n.hub, needs, n.auth)
@@ -37,11 +37,11 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 	c.Origins, c.Now, c.Pages, c.NoHistory = n.origins(), n.now, n.pages(), !n.cfg.History.Stored()
 	c.Instance = func() string { return n.Instance().String() }
 	c.BaseURL, c.BaseURLGuessed = n.PublicURL(), n.cfg.Node.PublicURL == ""
-	own := invites.Service{Store: n.store, Accounts: n.accounts, Members: n.cfg.Auth.MemberInvites, Sync: n.common.changes.Sync, Log: n.log}
-	greeted := greetings.Service{Store: n.store, Config: &n.cfg, Sync: n.common.changes.Sync, Now: n.now}
+	own := invites.Service{Store: n.store, Accounts: n.accounts, Members: n.cfg.Auth.MemberInvites, Sync: n.common.Changes.Sync, Log: n.log}
+	greeted := greetings.Service{Store: n.store, Config: &n.cfg, Sync: n.common.Changes.Sync, Now: n.now}
 	reports := greetings.Reports{Store: n.store, Now: n.now}
 	public := httpapi.NewPublicHandler(c, httpapi.HTTPPorts{
-		Rooms: n.holds.Rooms(n.rooms), RoomPeers: n.rooms, RoomActors: &n.app.Rooms, Router: n.router, Far: far, Places: n.alerts, SOS: n.holds.SOS(n.alerts), Choices: n.alerts, Push: n.pushPort(), Notifications: n.common.push,
+		Rooms: n.holds.Rooms(n.rooms), RoomPeers: n.rooms, RoomActors: &n.app.Rooms, Router: n.router, Far: far, Places: n.alerts, SOS: n.holds.SOS(n.alerts), Choices: n.alerts, Push: n.pushPort(), Notifications: n.common.Push,
 		Live: actorsOf, Links: n.holds.Links(follow), Views: n.views, Accounts: n.holds.Accounts(n.accounts), Operator: n.accounts,
 		TrackerIDs: n.store, Users: n.store, Keys: n.keys, SignIns: n.keys, OwnInvites: own, Phones: n.trackers,
 		Conversations: greeted, Pools: greeted, Reports: reports, StoredActors: n.stored,

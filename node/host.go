@@ -47,15 +47,15 @@ func (n *Node) newHostSetup() *hostSetup {
 	rooms := room.Default()
 	rooms.Silence, rooms.PerS = n.roomSilence(), n.cfg.Gateway.FixesPerS
 	rooms.Absence = 2 * n.cfg.Presence.OfflineGrace // all clients of a dead node reconnect at once
-	services, counsel := new(host.Services), loader.Counsel{Store: n.store, Now: n.now, Flush: n.lastKnown.Rooms.Flush, Sync: n.common.changes.Sync}
+	services, counsel := new(host.Services), loader.Counsel{Store: n.store, Now: n.now, Flush: n.lastKnown.Rooms.Flush, Sync: n.common.Changes.Sync}
 	host.HandleCast(services, func(l *model.Lead) { n.leads.Add(l) })
 	host.HandleCall(services, counsel.ResumeStays)
 	return &hostSetup{
 		users: users, rooms: rooms,
 		ports:  host.Ports{Services: services},
-		server: builtin.Ports{Clients: n.hub, Loader: n.loader(), Publisher: n.common.webhooks, Teller: n.hub, Counsel: counsel},
+		server: builtin.Ports{Clients: n.hub, Loader: n.loader(), Publisher: n.common.Webhooks, Teller: n.hub, Counsel: counsel},
 		newUser: func(c *user.Config, id presence.UserID, now time.Time) actors.Core {
-			return user.New(c, id, n.common.sessions.Next(now))
+			return user.New(c, id, n.common.Sessions.Next(now))
 		},
 	}
 }
@@ -78,7 +78,7 @@ func (n *Node) openHost(context.Context) (_ closer, err error) {
 		return s.newUser(&s.users, presence.UserID(id), now)
 	}
 	n.listings.Connect(s.ports.Services)
-	s.users.Strangers, s.users.Published = n.strangers, n.common.webhooks.Any()
+	s.users.Strangers, s.users.Published = n.strangers, n.common.Webhooks.Any()
 	n.connectFeed(s.ports.Services, &s.users)
 	n.lastKnown.Connect(s.ports.Services, &s.users)
 	n.alerts.Connect(s.ports.Services, &s.users, s.server.Loader)
@@ -98,11 +98,11 @@ func (n *Node) openHost(context.Context) (_ closer, err error) {
 		return nil, err
 	}
 	n.users.Store(n.host)
-	n.metrics.MustRegister(n.common.webhooks.Metrics())
-	n.common.residents.Come(n.host)
+	n.metrics.MustRegister(n.common.Webhooks.Metrics())
+	n.common.Residents.Come(n.host)
 	return func(ctx context.Context) error {
-		n.common.residents.Leave(n.host)
-		n.common.webhooks.Shaken() // users who were here may come back at another node
+		n.common.Residents.Leave(n.host)
+		n.common.Webhooks.Shaken() // users who were here may come back at another node
 		if n.killed.Load() {
 			n.host.CancelCalls()
 		} else {

@@ -41,7 +41,7 @@ type mode interface {
 func newMode(n *Node) mode {
 	single := singleMode{n}
 	switch {
-	case n.opt.Cluster != nil || n.cfg.Cluster.Enabled():
+	case n.opt.Command.Cluster != nil || n.cfg.Cluster.Enabled():
 		return &clusterMode{redisMode: redisMode{singleMode: single}}
 	case n.cfg.Redis.URL != "":
 		return &redisMode{singleMode: single}

@@ -60,9 +60,9 @@ func (m *clusterMode) readTick() time.Duration { return m.n.cfg.Cluster.Tick }
 func (m *clusterMode) openOthers(ctx context.Context) (_ closer, err error) {
 	n, way := m.n, m.n.app.Courier()
 	way.Now, way.Log, way.Wait = n.now, n.log, min(way.Wait, m.readTick())
-	m.others, err = membership.Open(ctx, &n.cfg, n.opt.Cluster, way, membership.Ports{
+	m.others, err = membership.Open(ctx, &n.cfg, n.opt.Command.Cluster, way, membership.Ports{
 		Store: n.store, Users: n.users.Load, Ready: m.ready, Problem: n.ready.Problem, Changed: n.app.Follow, Now: n.now, Log: n.log, Metrics: n.metrics,
-		Crowded: socket.CrowdOf(n.hub).Until, Lag: n.common.changes.Lag, Network: n.opt.Machine.Net(), Kinds: n.app.Kinds(),
+		Crowded: socket.CrowdOf(n.hub).Until, Lag: n.common.Changes.Lag, Network: n.opt.Machine.Net(), Kinds: n.app.Kinds(),
 	})
 	return func(ctx context.Context) error {
 		if !n.killed.Load() {
@@ -109,7 +109,7 @@ func (m *clusterMode) wireServices(o status.Overview) ports.Cluster {
 	m.homes.PhoneMoved = n.trackers.Moved
 	n.app.Rooms.Owner = m.others.RoomOwner
 	n.changes.Others = changes.Cluster{Others: m.others, Cache: m.cache, Router: router}
-	n.auditor = &audit.Member{Host: n.host, Others: m.others, Webhooks: n.common.webhooks, Residents: n.common.residents, Grace: n.cfg.Presence.OfflineGrace}
+	n.auditor = &audit.Member{Host: n.host, Others: m.others, Webhooks: n.common.Webhooks, Residents: n.common.Residents, Grace: n.cfg.Presence.OfflineGrace}
 	m.overview = status.ClusterOverview{RedisOverview: m.observe(o), Others: m.others}
 	return m.overview
 }
@@ -117,7 +117,7 @@ func (m *clusterMode) wireServices(o status.Overview) ports.Cluster {
 // openRouter makes the node of a cluster find and move users' homes.
 func (m *clusterMode) openRouter(context.Context) (closer, error) {
 	n := m.n
-	m.others.Changes.Store(routing.NewChanges(n.common.changes.Applied))
+	m.others.Changes.Store(routing.NewChanges(n.common.Changes.Applied))
 	n.changes.Serve(m.others.Peers)
 	n.views.Serve(m.others.Peers)
 	n.tokens.Join(m.others.Peers, m.others.Members.View)
@@ -135,7 +135,7 @@ func (m *clusterMode) openRouter(context.Context) (closer, error) {
 	n.router, n.ready.SteppedDown = m.router, m.router.SteppedDown
 	p := n.opt.probe
 	p.Others, p.Router, p.Homes, p.Cache, p.Place = m.others, m.router, m.homes, m.cache, m.place
-	stopPrompts := n.prompter.Start(m.others.Peers, n.common.changes)
+	stopPrompts := n.prompter.Start(m.others.Peers, n.common.Changes)
 	return stopping(func() {
 		m.router.Close()
 		stopPrompts()

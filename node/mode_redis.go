@@ -47,12 +47,12 @@ func (m *redisMode) openRedis(gossip liveness.Observations, enter func(context.C
 		fit := make(chan error, 1)
 		go func() { fit <- doctor.Fit(within, &n.cfg, n.opt.Machine.Net(), n.log) }()
 		m.bridge, err = redisbridge.Open(within, redisbridge.Options{
-			URL: n.cfg.Redis.URL, Stage: n.cfg.Redis.Stage, Liveness: n.cfg.Liveness.Durations(), Logger: n.log, Network: n.opt.Machine.Net(),
+			URL: n.cfg.Redis.URL, Stage: n.cfg.Redis.Stage, Liveness: registry.Config(n.cfg.Liveness), Logger: n.log, Network: n.opt.Machine.Net(),
 		})
 		if err != nil {
 			return nil, cmp.Or(<-fit, fmt.Errorf("redis.url: %w", err)) // it found the same
 		}
-		m.place = liveness.NewPlace(m.bridge, gossip, n.cfg.Liveness.Durations(), n.now, n.log)
+		m.place = liveness.NewPlace(m.bridge, gossip, registry.Config(n.cfg.Liveness), n.now, n.log)
 		if n.opt.Machine != nil {
 			m.place.ProbeWith(n.opt.Machine.Transport())
 		}
@@ -84,7 +84,7 @@ func (m *redisMode) openCache(context.Context) (closer, error) {
 	m.batches = liveness.NewCacheSeconds()
 	o.RoundTrip, o.Now, o.Network = m.batches.Observe, n.now, n.opt.Machine.Net()
 	m.homes = &routing.Directory{
-		Alive: m.place.Alive, Raise: n.common.sessions.Raise, Now: n.now, Log: n.log,
+		Alive: m.place.Alive, Raise: n.common.Sessions.Raise, Now: n.now, Log: n.log,
 		RenewEvery: max(min(n.cfg.Presence.FixInterval, n.cfg.Presence.StaleAfter/4), 100*time.Millisecond),
 		Users: func() routing.Users {
 			if h := n.users.Load(); h != nil {
@@ -113,7 +113,7 @@ func (m *redisMode) wireHost(s *hostSetup) { m.wireRegistry(s, ledger.New) }
 func (m *redisMode) wireRegistry(s *hostSetup, newLedger func(*registry.Config) *ledger.State) {
 	s.users.Cached, s.rooms.Listed = true, true
 	s.server.Locator, s.server.Cacher, s.server.Commander, s.server.Stander = m.homes, m.homes, m.place, m.place
-	s.kinds = append(s.kinds, m.place.Kinds(m.n.cfg.Node.Name, m.n.cfg.Liveness.Durations(), newLedger, m.n.fail)...)
+	s.kinds = append(s.kinds, m.place.Kinds(m.n.cfg.Node.Name, registry.Config(m.n.cfg.Liveness), newLedger, m.n.fail)...)
 }
 
 func (m *redisMode) wireServices(o status.Overview) ports.Cluster { return m.observe(o) }

@@ -31,6 +31,7 @@ import (
 	"github.com/kith-nearby/kith/internal/node/app"
 	"github.com/kith-nearby/kith/internal/node/audit"
 	"github.com/kith-nearby/kith/internal/node/auth"
+	"github.com/kith-nearby/kith/internal/node/backing"
 	"github.com/kith-nearby/kith/internal/node/changes"
 	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/node/durablestore"
@@ -58,7 +59,7 @@ type Options struct {
 	Listen  func(addr string) (net.Listener, error) // nil = TCP
 	Now     func() time.Time                        // nil = time.Now
 
-	// These add the program's own actors; see docs/actors.md.
+	// These add the program's own actors; see docs/node-actors.md.
 
 	Kinds []Kind
 	// Services registers the handlers of the requests that those actors pass to Outbox.Call.
@@ -71,16 +72,10 @@ type Options struct {
 	// and may begin before Open returns; a slow hook misses positions. ctx ends when the node closes.
 	OnPosition func(ctx context.Context, n *Node, p Position)
 
-	// Machine runs the node in a test of package nodetest. It replaces Listen and Cluster.
+	// Machine runs the node in a test of package nodetest. It replaces Listen.
 	Machine *machine.Machine
 
-	// The kith command sets these.
-
-	Dropped  func() uint64        // lines of the log that nobody took; nil = none
-	Dev      bool                 // browser pages of this machine may call
-	Personas http.Handler         // lists the people of the demo; nil = there is no demo
-	Common   *Common              // of several nodes; nil = this one opens its own, and closes it
-	Cluster  *membership.Override // how the nodes of one process meet; nil = the cluster.* keys apply
+	Command backing.Command // only the kith command sets it
 
 	probe *probe.Probe // from the context of Open
 }
@@ -129,7 +124,7 @@ type Node struct {
 	auth      *edge.Auth
 	tokens    *auth.Monitor
 	ready     *status.Readiness
-	common    *Common
+	common    *backing.Parts
 	site      pages.Site
 
 	public, admin listener
@@ -162,7 +157,7 @@ func Open(ctx context.Context, cfg config.Config, opt Options) (_ *Node, err err
 	if opt.Machine != nil {
 		opt.onMachine(opt.Machine)
 	}
-	if cfg.Node.Name, err = membership.Name(ctx, cfg, opt.Cluster); err != nil {
+	if cfg.Node.Name, err = membership.Name(ctx, cfg, opt.Command.Cluster); err != nil {
 		return nil, err
 	}
 	n := newNode(cfg, opt)
@@ -281,7 +276,7 @@ func (n *Node) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, er
 	return n.common.ImportFriends(ctx, pairs)
 }
 
-// SetCards gives people names and colours, see Common.
+// SetCards gives people names and colours.
 func (n *Node) SetCards(ctx context.Context, people []model.Person) error {
 	return n.common.SetCards(ctx, people)
 }

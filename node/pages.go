@@ -12,13 +12,13 @@ func (n *Node) openSite(context.Context) (closer, error) { return n.site.Open(n.
 
 // pages serves the map page, if ui.enabled, and the personas of kith dev.
 func (n *Node) pages() http.Handler {
-	dev := n.opt.Personas != nil
-	page := n.site.Handler(&n.cfg, web.Options{Dev: dev, Nodes: dev && n.opt.Cluster != nil, Push: n.pushPort() != nil})
+	dev := n.opt.Command.Personas != nil
+	page := n.site.Handler(&n.cfg, web.Options{Dev: dev, Nodes: dev && n.opt.Command.Cluster != nil, Push: n.pushPort() != nil})
 	if !dev {
 		return page
 	}
 	mux := http.NewServeMux()
-	mux.Handle("GET "+pages.PersonasPath, n.opt.Personas)
+	mux.Handle("GET "+pages.PersonasPath, n.opt.Command.Personas)
 	if page != nil {
 		mux.Handle("/", page)
 	}

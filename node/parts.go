@@ -161,7 +161,7 @@ func (n *Node) serve(l *listener) {
 }
 
 func (n *Node) openHub(context.Context) (closer, error) {
-	n.metrics.MustRegister(append(status.ProcessMetrics(n.opt.Dropped), database.DiskMetrics(&n.cfg))...)
+	n.metrics.MustRegister(append(status.ProcessMetrics(n.opt.Command.Dropped), database.DiskMetrics(&n.cfg))...)
 	c := socket.DefaultSocketConfig()
 	c.Node = func() string { return n.Instance().String() }
 	c.Origins = n.origins()
@@ -181,7 +181,7 @@ func (n *Node) openHub(context.Context) (closer, error) {
 }
 
 func (n *Node) origins() edge.Origins {
-	return edge.NewOrigins(n.cfg.Gateway.Origins, n.opt.Dev)
+	return edge.NewOrigins(n.cfg.Gateway.Origins, n.opt.Command.Dev)
 }
 
 func (n *Node) openWriter(context.Context) (closer, error) {

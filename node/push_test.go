@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/node/backing"
 	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
@@ -31,21 +32,21 @@ func TestPush_AnyProcessSends(t *testing.T) {
 	ctx, cfg := t.Context(), nodetest.Config(t)
 	cfg.Store.URL, cfg.Push = pgtest.URL(t), config.Push{PrivateKey: config.Secret(push.NewKey()), Private: true}
 	browser := pushtest.Start(t, push.PublicKey(cfg.Push.PrivateKey.Reveal())).NewBrowser()
-	open := func() (c *Common, stop func()) {
-		c, err := OpenCommon(ctx, &cfg, slog.New(slog.DiscardHandler), nil)
+	open := func() (c *backing.Parts, stop func()) {
+		c, err := backing.Open(ctx, &cfg, slog.New(slog.DiscardHandler), nil, nil, nil)
 		require.NoError(t, err)
 		stop = sync.OnceFunc(func() { require.NoError(t, c.Close()) })
 		t.Cleanup(stop)
 		return c, stop
 	}
 	first, stopFirst := open()
-	ann, _, err := first.store.Ensure(ctx, "ann", 1)
+	ann, _, err := first.Store.Ensure(ctx, "ann", 1)
 	require.NoError(t, err)
-	bob, _, err := first.store.Ensure(ctx, "bob", 1)
+	bob, _, err := first.Store.Ensure(ctx, "bob", 1)
 	require.NoError(t, err)
-	_, err = first.store.Do(ctx, store.Befriend, ann.ID, bob.ID, 1)
+	_, err = first.Store.Do(ctx, store.Befriend, ann.ID, bob.ID, 1)
 	require.NoError(t, err)
-	_, err = first.push.Subscribe(ctx, ann.ID, browser.Subscription)
+	_, err = first.Push.Subscribe(ctx, ann.ID, browser.Subscription)
 	require.NoError(t, err)
 	delivers := func(ts int) {
 		pgtest.Exec(t, cfg.Store.URL, fmt.Sprintf(`INSERT INTO push_message (subscription, about, body, at)

@@ -45,19 +45,19 @@ func (n *Node) openRoomPositions(context.Context) (closer, error) {
 // openAccounts builds the services around the actors as a single node needs them, lets the mode
 // extend them, and starts the first.
 func (n *Node) openAccounts(context.Context) (_ closer, err error) {
-	n.views = views.New(n.host, n.common.names, n.Instance)
+	n.views = views.New(n.host, n.common.Names, n.Instance)
 	n.keys = account.NewKeys(n.store, n.now)
 	n.trackers = trackers.New(n.store, n.host, n.cfg.Presence.StaleAfter, n.now, n.log)
 	n.trackers.NoHistory = !n.cfg.History.Stored()
 	n.holds.Now, n.holds.StaleAfter, n.trackers.Holds = n.now, n.cfg.Presence.StaleAfter, &n.holds
 	n.holds.Observe = n.ready.Choices.Note
 	n.accounts = &account.Accounts{
-		Store: n.store, Names: n.common.names, AutoCreate: n.cfg.Auth.AutoCreate, Mutual: n.cfg.Presence.Mutual, Grace: n.cfg.Presence.OfflineGrace,
+		Store: n.store, Names: n.common.Names, AutoCreate: n.cfg.Auth.AutoCreate, Mutual: n.cfg.Presence.Mutual, Grace: n.cfg.Presence.OfflineGrace,
 		Tell: n.host.Send, TellRooms: func(m actors.Message) { n.host.Send(protocol.AllRooms, m) }, Now: n.now,
 		InspectAll: n.views.InspectAll, InspectUsers: n.views.InspectUsers, Inspect: n.views.Inspect, NoClientFriends: !n.cfg.Auth.AllowsClientFriends(),
 	}
 	n.changes = &changes.Applier{
-		Log: n.common.changes, Store: n.store, Host: n.host, Hub: n.hub, Accounts: n.accounts, Keys: n.keys, Last: n.lastKnown, Queued: n.common.webhooks.Wake,
+		Log: n.common.Changes, Store: n.store, Host: n.host, Hub: n.hub, Accounts: n.accounts, Keys: n.keys, Last: n.lastKnown, Queued: n.common.Webhooks.Wake,
 		Stopped: n.trackers.Stopped, Alerts: n.alerts.Recorder, Now: n.now, Others: changes.Alone{Pace: n.cfg.Presence.FixInterval},
 	}
 	n.accounts.Committed, n.auditor = n.changes.Committed, audit.Single{Host: n.host}
@@ -78,7 +78,7 @@ func (n *Node) openAccounts(context.Context) (_ closer, err error) {
 // openChanges applies the change log to this node's actors and sockets. It precedes the parts
 // that start actors: an actor then either reads a change from the store, or is told of it.
 func (n *Node) openChanges(context.Context) (closer, error) {
-	n.metrics.MustRegister(n.common.changes.Metrics()...)
+	n.metrics.MustRegister(n.common.Changes.Metrics()...)
 	stopRestoring := task.Start(context.Background(), n.trackers.RestoreStopped)
 	cancel := n.changes.Follow()
 	return stopping(func() {
@@ -96,10 +96,10 @@ func (n *Node) openTrackers(context.Context) (closer, error) {
 }
 
 func (n *Node) openAudit(context.Context) (closer, error) {
-	if n.common.election == nil {
+	if n.common.Election == nil {
 		return nothing, nil
 	}
-	return stopping(n.common.residents.Offer(n.auditor)), nil
+	return stopping(n.common.Residents.Offer(n.auditor)), nil
 }
 
 func (n *Node) inspector() views.Inspector { return views.Inspector{Views: n.views, Store: n.store} }
@@ -125,5 +125,5 @@ func (n *Node) openRooms(ctx context.Context) (closer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return stopping(n.common.election.Lead("rooms", job)), nil
+	return stopping(n.common.Election.Lead("rooms", job)), nil
 }

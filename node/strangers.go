@@ -18,7 +18,7 @@ func (n *Node) openListings(ctx context.Context) (_ closer, err error) {
 	n.ready.AddProblem(n.listings.Problem)
 	q := n.listings.Queue
 	sweep := func(ctx context.Context) {
-		defer n.common.election.Lead("listings", n.listings.Sweep)()
+		defer n.common.Election.Lead("listings", n.listings.Sweep)()
 		<-ctx.Done()
 	}
 	return n.writing(q.Dropped, q.Flush, q.Job(n.log), sweep), nil

@@ -10,7 +10,7 @@ import (
 // Main runs the command in os.Args and exits. The commands serve and dev open their nodes with opt.
 //
 // If opt.Log is nil, they log as the keys log.level and log.format say, and make that logger the
-// default of package slog. dev replaces opt.Dev, opt.Personas and opt.Listen.
+// default of package slog. dev replaces opt.Listen.
 //
 // started may be nil. Otherwise it is called on a goroutine of its own once the node serves, and
 // may run until ctx ends, which is when the node begins to drain. An error before that drains the

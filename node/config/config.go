@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/node/nodename"
-	"github.com/kith-nearby/kith/internal/registry"
 )
 
 // Config is all that can be set. The koanf tags are the keys of the YAML file;
@@ -286,9 +285,6 @@ type Liveness struct {
 	// Grace is how long nothing is deleted after an outage or a loss of data of Redis.
 	Grace time.Duration `koanf:"grace"`
 }
-
-// Durations returns the same for the packages that act on it.
-func (l *Liveness) Durations() registry.Config { return registry.Config(*l) }
 
 // Default returns the settings of a node for which nothing is set.
 func Default() Config {

@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"github.com/kith-nearby/kith/internal/registry"
 )
 
 const example = "../../configs/kith.example.yaml"
@@ -285,7 +287,7 @@ func TestLiveness_WhatIsValidHereIsValidThere(t *testing.T) {
 		l := Liveness{d("h"), d("s"), d("f"), d("w"), d("l"), d("r"), d("u"), d("g")}
 		var fs Faults
 		l.validate(&fs)
-		durations := l.Durations()
+		durations := registry.Config(l)
 		require.Equal(t, durations.Validate() == nil, fs.Err() == nil, "%v: %v / %v", l, durations.Validate(), fs.Err())
 	})
 }

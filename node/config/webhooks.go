@@ -69,18 +69,6 @@ func (c *Config) validateWebhooks(fs *Faults) {
 	}
 }
 
-// Endpoints returns the webhooks for the package that sends to them.
-func (c *Config) Endpoints() []webhook.Endpoint {
-	all := make([]webhook.Endpoint, len(c.Webhooks))
-	for i, w := range c.Webhooks {
-		all[i] = webhook.Endpoint{URL: w.URL, Events: w.Events, Private: w.Private, Proxy: w.Proxy.Reveal()}
-		for _, secret := range w.Secret {
-			all[i].Secrets = append(all[i].Secrets, secret.Reveal())
-		}
-	}
-	return all
-}
-
 // toStruct takes a section within a list. Nothing that it returns shows a value.
 func toStruct(raw any, t reflect.Type) (v reflect.Value, wrong, do string) {
 	section, ok := raw.(map[string]any)

@@ -29,7 +29,7 @@ func TestWebhooks_AreAListOfSections(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, c.Validate())
 			require.Equal(t, want, c.Webhooks)
-			require.Equal(t, hookNext, c.Endpoints()[0].Secrets[0])
+			require.Equal(t, hookNext, c.Webhooks[0].Secret[0].Reveal())
 			var out strings.Builder
 			require.NoError(t, Print(&out, c, origin))
 			require.Contains(t, out.String(), `webhooks: [{url: "https://app.example.com/…", secret: ["********", "********"], events: ["friend.near"], private: false}, {url: "http://10.0.0.1:8070", `)

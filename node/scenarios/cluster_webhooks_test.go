@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/node/backing"
 	"github.com/kith-nearby/kith/internal/node/probe"
 	"github.com/kith-nearby/kith/internal/wire"
-	"github.com/kith-nearby/kith/node"
 )
 
 // TestCluster_WebhooksOverlookThatSomebodyMoves to another node, since theirs has died. Who
@@ -33,10 +33,10 @@ func TestCommon_WebhooksReportTheUsersOfAKilledNodeGone(t *testing.T) {
 		b := newBackend(tw)
 		b.hooks(&tw.cfg)
 		ctx := probe.With(t.Context(), &probe.Probe{Settings: tw.settings})
-		common, err := node.OpenCommon(ctx, &tw.cfg, tw.opt.Log, tw.opt.Now)
+		common, err := backing.Open(ctx, &tw.cfg, tw.opt.Log, tw.opt.Now, nil, nil)
 		require.NoError(t, err)
 		t.Cleanup(func() { assert.NoError(t, common.Close()) })
-		tw.opt.Common = common
+		tw.opt.Command.Parts = common
 		tw.start().befriend("alice", "bob")
 		tw.user("alice").at(0)
 		tw.user("bob").at(100)

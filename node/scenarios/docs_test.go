@@ -66,7 +66,7 @@ func TestOperations_HasEveryMetric(t *testing.T) {
 		cfg.Redis.URL = "redis://" + miniredis.RunT(t).Addr()
 		cfg.Feed.Ring = []string{cfg.Redis.URL}
 		opt := quiet()
-		opt.Cluster, opt.OnPosition = with, func(context.Context, *node.Node, node.Position) {}
+		opt.Command.Cluster, opt.OnPosition = with, func(context.Context, *node.Node, node.Position) {}
 		n, err := openNode(t.Context(), cfg, opt)
 		require.NoError(t, err)
 		descs := make(chan *prometheus.Desc)

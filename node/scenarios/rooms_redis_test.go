@@ -19,7 +19,7 @@ func TestRoomsStandInRedis(t *testing.T) {
 	n := newTown(t, often, func(c *config.Config) {
 		c.Redis.URL, c.Redis.Stage, c.Liveness = server.url(), "rooms", quickly()
 	})
-	bridge, err := redisbridge.Open(t.Context(), redisbridge.Options{URL: server.url(), Stage: "rooms", Liveness: n.cfg.Liveness.Durations()})
+	bridge, err := redisbridge.Open(t.Context(), redisbridge.Options{URL: server.url(), Stage: "rooms", Liveness: registry.Config(n.cfg.Liveness)})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = bridge.Close() })
 	stands := func(room presence.RoomID, owner model.Instance, peers int) {

@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/node/backing"
 	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/node/probe"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
@@ -169,10 +170,10 @@ func (tw *town) configure(changes ...func(*config.Config)) *town {
 		if c := &tw.cfg.Cluster; tw.cfg.Store.Postgres() {
 			c.Secret, c.Gossip, c.Link = "cluster-"+nodetest.Secret, "127.0.0.1:0", "127.0.0.1:0"
 		} else {
-			common, err := node.OpenCommon(t.Context(), &tw.cfg, tw.opt.Log, tw.opt.Now)
+			common, err := backing.Open(t.Context(), &tw.cfg, tw.opt.Log, tw.opt.Now, nil, nil)
 			require.NoError(t, err)
 			t.Cleanup(func() { assert.NoError(t, common.Close()) })
-			tw.opt.Common, tw.opt.Cluster = common, &membership.Override{Secret: []byte(nodetest.Secret)}
+			tw.opt.Command.Parts, tw.opt.Command.Cluster = common, &membership.Override{Secret: []byte(nodetest.Secret)}
 		}
 		tw.url = nodetest.Front(t, func() (urls []string) {
 			for _, n := range tw.nodes() {

@@ -85,7 +85,7 @@ func (cmd *devCommand) Run(c *console) error {
 		return err
 	}
 	opt := c.nodeOptions(cfg.Log)
-	opt.Dev, opt.Personas, opt.Listen = true, &town.Personas, demo.ListenNear
+	opt.Command.Dev, opt.Command.Personas, opt.Listen = true, &town.Personas, demo.ListenNear
 	switch {
 	case cmd.Expose:
 		fmt.Fprintln(c.err, "kith: warning: anybody who can reach the public port can sign in as any demo user, and see the positions that you send")

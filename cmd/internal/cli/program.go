@@ -39,7 +39,7 @@ func (c *console) nodeOptions(cfg config.Log) node.Options {
 	if opt.Log != nil {
 		return opt
 	}
-	opt.Log, opt.Dropped = newLogger(c.err, cfg), dropped
+	opt.Log, opt.Command.Dropped = newLogger(c.err, cfg), dropped
 	if c.program.name != "" {
 		// SetDefault also redirects package log, but log.Fatal would exit before the outlet has written its line.
 		to, flags := log.Writer(), log.Flags()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/node/backing"
 	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
@@ -34,7 +35,7 @@ const (
 type devNodes struct {
 	cfg       config.Config // of each, but for its name and ports
 	opt       node.Options
-	common    *node.Common
+	common    *backing.Parts
 	stopRedis func() // nil = redis.url is set
 	secret    []byte // of gossip and links
 
@@ -86,7 +87,7 @@ func openNodes(ctx context.Context, cfg config.Config, opt node.Options, n int) 
 			return d, err
 		}
 	}
-	if d.common, err = node.OpenCommon(ctx, &d.cfg, opt.Log, nil); err != nil {
+	if d.common, err = backing.Open(ctx, &d.cfg, opt.Log, nil, nil, nil); err != nil {
 		return d, err
 	}
 	if d.public, err = d.serve(cfg.Node.Listen, d.handler()); err != nil {
@@ -132,7 +133,7 @@ func (d *devNodes) open(ctx context.Context, as *devNode) error {
 	cfg := d.cfg
 	cfg.Node.Name, cfg.Node.Admin = as.name, as.admin
 	opt := d.opt
-	opt.Common, opt.Cluster = d.common, &membership.Override{Secret: d.secret}
+	opt.Command.Parts, opt.Command.Cluster = d.common, &membership.Override{Secret: d.secret}
 	n, err := node.Open(ctx, cfg, opt)
 	if err != nil {
 		return fmt.Errorf("node %s: %w", as.name, err)
@@ -271,12 +272,12 @@ func (d *devNodes) ForceAsked() <-chan struct{} { return d.forceAsked }
 // Failed delivers an error when the nodes cannot go on.
 func (d *devNodes) Failed() <-chan error { return d.failed }
 
-// ImportFriends makes friends of all pairs, see node.Common.
+// ImportFriends makes friends of all pairs, see backing.Parts.
 func (d *devNodes) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, error]) error {
 	return d.common.ImportFriends(ctx, pairs)
 }
 
-// SetCards gives people names and colours, see node.Common.
+// SetCards gives people names and colours, see backing.Parts.
 func (d *devNodes) SetCards(ctx context.Context, people []model.Person) error {
 	return d.common.SetCards(ctx, people)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/node/liveness"
 	"github.com/kith-nearby/kith/internal/node/membership"
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/redisbridge"
@@ -64,12 +65,12 @@ func (c Candidate) check(ctx context.Context) error {
 	}
 	within, cancel = context.WithTimeout(ctx, redisLooks)
 	defer cancel()
-	bridge, err := redisbridge.Open(within, redisbridge.Options{URL: cfg.Redis.URL, Stage: cfg.Redis.Stage, Liveness: cfg.Liveness.Durations()})
+	bridge, err := redisbridge.Open(within, redisbridge.Options{URL: cfg.Redis.URL, Stage: cfg.Redis.Stage, Liveness: registry.Config(cfg.Liveness)})
 	if err != nil {
 		return fmt.Errorf("redis.url: %w", err)
 	}
 	defer bridge.Close()
-	place := liveness.NewPlace(bridge, liveness.NoGossip{}, cfg.Liveness.Durations(), c.Now, c.Log)
+	place := liveness.NewPlace(bridge, liveness.NoGossip{}, registry.Config(cfg.Liveness), c.Now, c.Log)
 	if !c.clustered() {
 		return place.Exclusive(within, cfg.Node.Name, cfg.Redis.Stage, func(error) {}, prometheus.NewRegistry())
 	}

@@ -87,12 +87,12 @@ func clusterFindings(ctx context.Context, cfg *config.Config, database *postgres
 	if ip.IsLoopback() {
 		all[0].Level, all[0].Do = Unwise, "other machines cannot reach that address"
 	}
-	bridge, err := redisbridge.Open(ctx, redisbridge.Options{URL: cfg.Redis.URL, Stage: cfg.Redis.Stage, Liveness: cfg.Liveness.Durations()})
+	bridge, err := redisbridge.Open(ctx, redisbridge.Options{URL: cfg.Redis.URL, Stage: cfg.Redis.Stage, Liveness: registry.Config(cfg.Liveness)})
 	if err != nil {
 		return all // the findings of redis.url say why
 	}
 	defer bridge.Close()
-	place := liveness.NewPlace(bridge, liveness.NoGossip{}, cfg.Liveness.Durations(), time.Now, nil)
+	place := liveness.NewPlace(bridge, liveness.NoGossip{}, registry.Config(cfg.Liveness), time.Now, nil)
 	rows, err := place.Living(ctx)
 	if err != nil {
 		return all

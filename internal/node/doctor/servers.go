@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/internal/standin/network"
 	"github.com/kith-nearby/kith/internal/sys/resolve"
 	"github.com/kith-nearby/kith/node/config"
@@ -110,7 +111,7 @@ func exerciseRedis(ctx context.Context, cfg *config.Config, e *Server) error {
 			return err
 		}
 	}
-	bridge, err := redisbridge.Open(ctx, redisbridge.Options{URL: e.url, Stage: cfg.Redis.Stage, Liveness: cfg.Liveness.Durations()})
+	bridge, err := redisbridge.Open(ctx, redisbridge.Options{URL: e.url, Stage: cfg.Redis.Stage, Liveness: registry.Config(cfg.Liveness)})
 	if err != nil {
 		return err
 	}
@@ -141,7 +142,7 @@ func silent(cause string) Finding {
 // lookAtRedis checks one server. No finding contains its URL.
 func lookAtRedis(ctx context.Context, cfg *config.Config, e *Server) []Finding {
 	const credentials = "check the address, the user, the user's permissions and the password"
-	durations := cfg.Liveness.Durations()
+	durations := registry.Config(cfg.Liveness)
 	bridge, err := redisbridge.Open(ctx, redisbridge.Options{URL: e.url, Stage: cfg.Redis.Stage, Liveness: durations, Network: e.via})
 	if err != nil {
 		return []Finding{{Fatal, err.Error(), credentials}}

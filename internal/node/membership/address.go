@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/redisbridge"
 )
@@ -18,7 +19,7 @@ const resolveWithin = time.Second
 // a load balancer would answer for a dead node. It is computed at each registration,
 // since the addresses of a machine change.
 func DirectURL(ctx context.Context, cfg *config.Config, public net.Addr, known ...netip.Addr) string {
-	durations := cfg.Liveness.Durations()
+	durations := registry.Config(cfg.Liveness)
 	ctx, cancel := context.WithTimeout(ctx, min(resolveWithin, durations.Deadline()*2/3)) // leaves time for Redis within the deadline of the command
 	defer cancel()
 	own, _ := net.InterfaceAddrs()

@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/liveness"
+	"github.com/kith-nearby/kith/internal/registry"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
@@ -59,7 +60,7 @@ func (c RedisOverview) registry() ports.ClusterInfo {
 
 // redisDown reports that two heartbeats in a row have failed, or that a server of the location cache fails.
 func (c RedisOverview) redisDown(self *instance.Snapshot) bool {
-	d := c.Config.Liveness.Durations()
+	d := registry.Config(c.Config.Liveness)
 	return self.Failed > 0 && (self.Good.IsZero() || self.Age > 2*d.Heartbeat+d.Deadline()) ||
 		slices.ContainsFunc(c.Liveness.Cache.Stats(), func(s redisbridge.CacheStats) bool { return !s.Up && s.Errors > 0 })
 }
