@@ -1,4 +1,5 @@
-// Package actors is the contract between actors and the runtime. The manual is docs/actors.md.
+// Package actors is the contract between actors and the runtime. The manual is docs/actors.md
+// and docs/node-actors.md.
 //
 // This durable actor reserves a scooter for ten minutes:
 //
@@ -32,7 +33,7 @@
 // # Overview
 //
 //   - Any actor: [Core], [Outbox], [Message], [Msg], [Kind], [Address]
-//   - Requests: [Returns], [Query], [Request], [Result], [Target], [Ask]
+//   - Requests: [Returns], [Query], [Request], [Result], [Target], [Ask], [Outbox.Stash]
 //   - Durable actors: [Persist], [Persistent], [Row], [Name], [Began], [Due], [UserErased], [Save]
 //   - Supervision: [Begin], [Down], [Stopper], [Undelivered]
 //   - Room actors: [RoomBegan], [RoomEvent], [RoomSave], [RoomSend], [RoomSendAbout], [RoomKick], [RoomClose]

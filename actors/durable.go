@@ -6,7 +6,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// This file is the contract of durable actors; see docs/actors.md.
+// This file is the contract of durable actors; see docs/node-actors.md.
 
 // Began is the first message of a durable actor, each time that it is loaded.
 type Began struct {

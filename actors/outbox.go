@@ -30,7 +30,7 @@ func (o *Outbox) Reset() {
 			e.Kind, e.Ask, e.Value = 0, 0, nil
 		default:
 			if p, ok := e.Value.(*pack); ok {
-				freePack(p)
+				o.free(p)
 			}
 			*e = Effect{}
 		}

@@ -1,10 +1,6 @@
 package actors
 
-import (
-	"sync"
-
-	"github.com/kith-nearby/kith/internal/actor/scratch"
-)
+import "github.com/kith-nearby/kith/internal/actor/scratch"
 
 // packFrom is the number of effects after which a Step's messages are packed, if the host allows it.
 const packFrom = 128
@@ -12,14 +8,12 @@ const packFrom = 128
 // pack is the Value of a Call that the host takes apart.
 type pack = scratch.Pack[Message]
 
-var packs = sync.Pool{New: func() any { return new(pack) }}
-
 func (o *Outbox) packs(to Address) bool { return len(o.Effects) >= packFrom && o.Packs && to.Node == 0 }
 
 func (o *Outbox) pack(to Address, m Message, start bool) {
 	p, _ := o.Effects[len(o.Effects)-1].Value.(*pack)
 	if p != nil && p.N == len(p.Items) || p == nil && o.inRun() {
-		p = packs.Get().(*pack)
+		p = o.PackPool.Get().(*pack)
 		o.Call(p)
 	}
 	if p == nil {
@@ -54,8 +48,8 @@ func (o *Outbox) unpackLast() {
 	}
 }
 
-func freePack(p *pack) {
+func (o *Outbox) free(p *pack) {
 	clear(p.Items[:p.N])
 	p.N = 0
-	packs.Put(p)
+	o.PackPool.Put(p)
 }

@@ -51,7 +51,7 @@ func TestReturns_AnAnswerOfAnotherTypeIsAnError(t *testing.T) {
 }
 
 func TestReturns_AddsNothingToTheEncoding(t *testing.T) {
-	text, err := json.Marshal(scratch.WithMark(isFree{}, 7))
+	text, err := json.Marshal(scratch.WithMark[actors.Message](isFree{}, 7))
 	require.NoError(t, err)
 	require.Equal(t, "{}", string(text))
 }

@@ -64,15 +64,6 @@ func (n *Node) Start(to actors.Address, m actors.Message) error { return n.post(
 // Send is like Start, but m is dropped and logged if the actor is not running.
 func (n *Node) Send(to actors.Address, m actors.Message) error { return n.post(to, m, false) }
 
-// Ask is like Send, and waits for the actor to call out.Reply(out.Asker, answer). It can also
-// fail with the errors of host.Host.Ask, such as host.ErrNoActor.
-func (n *Node) Ask(ctx context.Context, to actors.Address, m actors.Message) (answer any, err error) {
-	if err := n.app.Check(to, m); err != nil {
-		return nil, err
-	}
-	return n.host.Ask(ctx, to, func(actors.Ask) actors.Message { return m })
-}
-
 // Request is actors.Request from outside an actor. A Name starts its actor, and waits up to a
 // minute for an owner. An answer that is an error is returned as err. After host.ErrStopped,
 // host.ErrNoConnection or the end of ctx, the actor may have handled m.
@@ -80,7 +71,7 @@ func (n *Node) Request(ctx context.Context, to actors.Target, m actors.Message) 
 	return n.app.Request(ctx, n.host.Host, to, m)
 }
 
-// AskRoom is Ask for the actor of a room, which it finds or starts on any node. This node must
+// AskRoom is Request for the actor of a room, which it finds or starts on any node. This node must
 // have the room's kind, and Options.Messages the type of m. It waits up to a minute for an owner,
 // and fails with actors.ErrNoRoom if there is no such room. After host.ErrStopped,
 // host.ErrNoConnection or the end of ctx, the actor may have handled m.

@@ -6,6 +6,6 @@
 //	}
 //	fmt.Println(n.Close(ctx))
 //
-// [Options] adds the program's own actors, and [Ask] sends them a request. The manual is docs/actors.md.
+// [Options] adds the program's own actors, and [Ask] sends them a request. The manual is docs/node-actors.md.
 // Package command gives such a program the command line of kith.
 package node

@@ -14,7 +14,7 @@ type Config struct {
 	// HighWater is how many messages may wait at one shard before Admit makes the
 	// edges wait. They go on at half of it. 50,000 are some 20 ms of work.
 	HighWater int
-	// AdmitWait is the longest that Admit waits.
+	// AdmitWait is the longest that Admit waits for an actor that is built into a node.
 	AdmitWait time.Duration
 	// Mailbox is how many messages may wait at a Dedicated actor that is built into a node. For any
 	// Dedicated actor without Spec.Mailbox, Admit waits from half of it.

@@ -93,7 +93,7 @@ func TestH25_ABurstBeyondTheBoundArrives(t *testing.T) {
 	inAllPlacements(t, func(t *testing.T, h *counters) {
 		h.Start(peer(1), effects(func(*actors.Outbox) { time.Sleep(time.Second) }))
 		h.Start(toyAddress(1), sendMany(peer(1), n))
-		time.Sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		require.EqualValues(t, n, h.count.Load())
 		require.Contains(t, h.log.String(), "actor=peer:1")
 		require.NotContains(t, h.log.String(), "dropped")
@@ -104,7 +104,7 @@ func TestH25_MessagesToOneselfArrive(t *testing.T) {
 	lowerBounds(t)
 	inAllPlacements(t, func(t *testing.T, h *counters) {
 		h.Start(toyAddress(1), sendMany(toyAddress(1), 40_000))
-		time.Sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		require.EqualValues(t, 40_000, h.count.Load())
 	})
 }
@@ -123,7 +123,7 @@ func TestH25_ManyWorkersMayAskOneActor(t *testing.T) {
 				out.Spawn(toyKind, effects(func(out *actors.Outbox) { out.Call(actors.Request{To: peer(1), Message: answer}) }))
 			}
 		}))
-		time.Sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		require.EqualValues(t, workers, answered.Load())
 	})
 }
@@ -147,7 +147,7 @@ func TestH25_TheCeilingRefusesAndLogsAnError(t *testing.T) {
 		h.Start(peer(1), block(t))
 		synctest.Wait()
 		h.Start(toyAddress(1), sendMany(peer(1), life.Unbounded.Ceiling+999))
-		time.Sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		require.Equal(t, 1000, h.droppedFor(boxFull))
 		require.Contains(t, h.log.String(), `level=ERROR msg="message dropped"`)
 	})
@@ -165,16 +165,13 @@ func TestH26_ARunawaySenderIsSlowed(t *testing.T) {
 		})
 		h.Start(peer(1), block(t))
 		h.Start(toyAddress(1), again)
-		time.Sleep(10 * time.Second)
+		synctest.Sleep(10 * time.Second)
 		require.Less(t, h.kinds[peerKind].queued(), 25_000)
 		require.Regexp(t, `far behind.*Spec.Mailbox.* actor=peer:1 .*sender=toy:1`, h.log.String())
 
-		began := time.Now()
 		h.Start(toyAddress(1), resync)
-		for h.count.Load() == 0 {
-			time.Sleep(time.Millisecond)
-		}
-		require.Less(t, time.Since(began), 10*time.Millisecond, "it still handles its other messages")
+		synctest.Sleep(10 * time.Millisecond)
+		require.EqualValues(t, 1, h.count.Load(), "it still handles its other messages")
 	})
 }
 
@@ -207,7 +204,7 @@ type slowLink struct {
 
 func (l *slowLink) Send(all []transit.Delivery) {
 	if all[0].Start {
-		time.Sleep(time.Millisecond)
+		<-time.After(time.Millisecond)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -237,7 +234,7 @@ func TestH1_ABurstOfLossesIsCounted(t *testing.T) {
 		h.Start(toyAddress(7), block(t))
 		synctest.Wait()
 		h.Start(peer(1), sendMany(toyAddress(7), 3625))
-		time.Sleep(2 * time.Second)
+		synctest.Sleep(2 * time.Second)
 		require.Contains(t, h.log.String(), "actor=toy:7 setting=Spec.Mailbox limit=10 count=1\n")
 		require.Contains(t, h.log.String(), "actor=toy:7 setting=Spec.Mailbox limit=10 count=3615\n")
 	})
@@ -247,11 +244,11 @@ func TestH28_ABlockedStepIsLogged(t *testing.T) {
 	inBothPlacements(t, func(t *testing.T, spec Spec) {
 		h := openCounters(t, spec, Spec{}, Ports{})
 		h.Start(toyAddress(1), effects(func(*actors.Outbox) { time.Sleep(time.Second) }))
-		time.Sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		require.Empty(t, h.log.String())
 
 		h.Start(toyAddress(1), block(t))
-		time.Sleep(5 * time.Second)
+		synctest.Sleep(5 * time.Second)
 		require.Regexp(t, `WARN msg="a Step has not returned.* kind=toy type=\*host.script .*stack=.*host.block`, h.log.String())
 	})
 }
@@ -312,12 +309,25 @@ func TestNew_HasTheDefaultsOfANode(t *testing.T) {
 		require.NoError(t, err)
 		defer closeHost(t, h)
 		h.Start(toyAddress(1), crash())
-		time.Sleep(time.Second)
+		synctest.Sleep(time.Second)
 		require.Contains(t, log.String(), "msg=panic")
 
 		_, err = Ask(t.Context(), h, toyAddress(1), failing{})
 		require.ErrorIs(t, err, errRefused, "it has been restarted")
 		_, err = h.Ask(t.Context(), toyAddress(1), func(actors.Ask) actors.Message { return failing{} })
 		require.ErrorIs(t, err, errRefused)
+	})
+}
+
+func TestH11_AnIdleHostHasNoTimers(t *testing.T) {
+	inBothPlacements(t, func(t *testing.T, spec Spec) {
+		h := openCounters(t, spec, Spec{}, Ports{})
+		h.Start(toyAddress(1), sendMany(toyAddress(1), 1000))
+		synctest.Sleep(2 * watchEvery)
+		require.EqualValues(t, 1000, h.count.Load())
+		require.Zero(t, h.workers.lanes.Load())
+		h.watchdog.mu.Lock()
+		defer h.watchdog.mu.Unlock()
+		require.False(t, h.watchdog.timer.Stop())
 	})
 }

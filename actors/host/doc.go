@@ -1,28 +1,26 @@
 // Package host runs Cores. A node has a host, and a program can also open one by itself:
 //
-//	h, err := host.Open(host.Default(), host.Ports{}, []host.Spec{{
+//	h, err := host.New(host.Spec{
 //		Kind: actors.FirstAppKind,
 //		New:  func(uint64, time.Time) actors.Core { return new(counter) },
-//	}}, nil, nil)
+//	})
 //	if err != nil {
 //		log.Fatal(err)
 //	}
 //	visits := actors.Address{Kind: actors.FirstAppKind, ID: 1}
 //	h.Start(visits, &actors.Begin{})
-//	fmt.Println(h.Ask(ctx, visits, func(actors.Ask) actors.Message { return next{} }))
+//	fmt.Println(host.Ask(ctx, h, visits, next{}))
 //	fmt.Println(h.Close(ctx))
 //
 // Each kind of actor is registered with a Spec; docs/actors.md is the overview.
 // Outside the benchmarks, this is the only package that imports protoactor.
 //
-// Sharded kinds run as processes do on the BEAM's schedulers: a shard is
-// one protoactor actor that owns some of a kind's Cores for life. Its mailbox
-// carries (id, message) pairs in chunks; what its Cores send to each other goes
-// through a queue of its own, and what they send to other shards leaves as chunks
-// at the end of a turn. Dedicated actors have a mailbox each (lone). With the trait Registered, that is a
-// protoactor actor; the others run from a queue of their kind (runQueue).
-// All use the same mailbox, because protoactor's own can be reached before they can
-// run and never shrink, and one of them spins.
+// Sharded kinds run as processes do on the BEAM's schedulers: a shard owns some of a kind's Cores
+// for life. Its mailbox carries (id, message) pairs in chunks; what its Cores send to each other goes
+// through a queue of its own, and what they send to other shards leaves as chunks at the end of a
+// turn. Dedicated actors have a mailbox each (lone). With the trait Registered, a shard or a lone is a
+// protoactor actor; workers run all others (scheduler.go). All use the same mailbox, because
+// protoactor's own can be reached before they can run and never shrink, and one of them spins.
 //
 //	Send, Start, Ask ──► mailbox ──► shard.turn ──► Core.Step ──► effects
 //	   (any goroutine)      ▲             │ ▲                      │
@@ -44,8 +42,8 @@
 //	H1  Only a starting message or its supervisor starts an actor. What reaches no actor is
 //	    dropped and counted. Messages between actors of a node are dropped for
 //	    no other reason, except at a full mailbox, counted too; shards with
-//	    Backpressure have no bound. A loss is logged with the message's type and the reason, at most
-//	    once a second.
+//	    Backpressure have no bound. Losses are logged with the message's type, the receiver, the
+//	    reason and their number, at most once a second.
 //	H2  The effects of a Step are applied in order; those of a Step that
 //	    panicked are discarded.
 //	H3  No two Steps of a Core run at once, and none after its Stop or panic.
@@ -70,8 +68,8 @@
 //	    LocateTimeout of the question, the answer is partial: who is here.
 //	H11 An idle mailbox, backlog and actor hold no queue memory. The host costs
 //	    at most 80 bytes for each user, beside the Core.
-//	H12 Over the high-water mark Admit waits, until low water, AdmitWait, its
-//	    context or Close. Send and Start never block.
+//	H12 Over the high-water mark Admit waits, until low water, its context, Close,
+//	    or for a Private kind AdmitWait. Send and Start never block.
 //	H13 Close finishes what is queued and an application's Calls, asks nobody else outside
 //	    meanwhile, ends every goroutine, and may be called again. Send, Start, Ask and
 //	    Admit after it do no harm.
@@ -96,8 +94,15 @@
 //	H23 A tracked message that a host or a link refuses is answered by one Undelivered, to
 //	    the life that sent it, also at a full mailbox.
 //	H24 A Turn runs at most one turn of one mailbox, and holds none while it waits.
+//	H25 Without Spec.Mailbox, an application's mailbox refuses nothing from an application's
+//	    actors on this node, below life.Unbounded.Ceiling.
+//	H26 A turn that adds to a mailbox beyond its bound is logged, and followed by a pause.
+//	H27 A start leaves a shard, or for another node, before anything that could pass its address on.
+//	H28 An application's Step that does not return is logged with its stack.
+//	H29 A Step that blocks delays a dedicated actor by at most two inspections, and the next Step
+//	    gets a fresh now. scheduler.go has the invariants behind this.
 //
-// The invariants of keyed timers, requests and children are in internal/actor/life, which runs them.
+// The invariants of keyed timers, requests, stashes and children are in internal/actor/life, which runs them.
 //
 // The supervisor strategies of protoactor are not used, because they restart a whole shard, and their backoff has
 // no limit.

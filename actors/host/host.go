@@ -191,51 +191,6 @@ func (h *Host) deliver(b *baton, d transit.Delivery) {
 	_ = h.acceptWith(b, d.To, d.Message, d.Start)
 }
 
-// Admit returns at once unless too much waits at the actor's mailbox; then it
-// waits until half of that is done. It is how edges (sockets, links, HTTP) read
-// more slowly; actors never call it. ErrBusy after Config.AdmitWait, ErrClosed,
-// or the error of ctx: the caller may go on or give up.
-func (h *Host) Admit(ctx context.Context, to actors.Address) error {
-	box, high := h.box(to)
-	if box == nil || box.depth.Load() <= int64(high) {
-		return nil
-	}
-	low := box.wait(high)
-	if low == nil {
-		return nil
-	}
-	h.metrics.waits.Inc()
-	timer := time.NewTimer(h.cfg.AdmitWait)
-	defer timer.Stop()
-	select {
-	case <-low:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-h.down:
-		return ErrClosed
-	case <-timer.C:
-		h.metrics.waitsEnded.Inc()
-		return ErrBusy
-	}
-}
-
-// Overloaded reports whether Admit would wait.
-func (h *Host) Overloaded(to actors.Address) bool {
-	box, high := h.box(to)
-	return box != nil && box.depth.Load() > int64(high)
-}
-
-func (h *Host) box(to actors.Address) (box *mailbox, high int) {
-	if s := h.shardFor(to); s != nil {
-		return &s.box, s.kind.high
-	}
-	if o := h.lones.find(to); o != nil {
-		return &o.box, o.box.kind.high
-	}
-	return nil, 0
-}
-
 // Ask sends the message that question makes, as Send does, and returns what the actor replies.
 // ErrNoActor if there is none, ErrStopped if it ends without having answered,
 // ErrBusy if too many questions are open or a queue is full, ErrMessageType, ErrTooLarge,
@@ -244,6 +199,15 @@ func (h *Host) box(to actors.Address) (box *mailbox, high int) {
 // If ctx cannot end and the mailbox of an application's actor is idle, the caller's goroutine
 // runs its turn.
 func (h *Host) Ask(ctx context.Context, to actors.Address, question func(actors.Ask) actors.Message) (any, error) {
+	if h.traits[to.Kind].Private {
+		return h.Exchange(ctx, to, question)
+	}
+	return life.Outcome(h.Exchange(ctx, to, question))
+}
+
+// Exchange is Ask for a node, which must tell an error that an actor has replied from a failure to
+// reach it. It returns the former as the answer.
+func (h *Host) Exchange(ctx context.Context, to actors.Address, question func(actors.Ask) actors.Message) (any, error) {
 	if h.closing.Load() {
 		return nil, ErrClosed
 	}
@@ -267,10 +231,7 @@ func (h *Host) Ask(ctx context.Context, to actors.Address, question func(actors.
 			b.next.runOnce()
 		}
 	}
-	if h.traits[to.Kind].Private {
-		return h.await(ctx, q)
-	}
-	return life.Outcome(h.await(ctx, q))
+	return h.await(ctx, q)
 }
 
 func (h *Host) await(ctx context.Context, q *question) (any, error) {

@@ -30,6 +30,10 @@ func (o *lone) Receive(c actor.Context) {
 	case *chunk:
 		w := o.box.kind.h.borrowWorker()
 		w.runsApp, o.box.baton.effort = false, int32(m.n)
+		if o.box.kind.traits.Brief {
+			w.readClock()
+			w.left = m.n
+		}
 		o.turn(w, m)
 		o.box.baton.next = w.lastWoken()
 		w.scheduleWoken()
@@ -96,6 +100,8 @@ func (o *lone) deliver(w *worker, d delivery) {
 		return
 	case (c.system || o.seat != nil) && o.extended(w, c):
 		return
+	case c.ask != 0 && w.h.passesBarrier(c):
+		return
 	case c.alarm != 0 && c.alarm != o.set: // replaced while its Tick was on its way
 		return
 	case c.incarnation != 0 && c.incarnation != o.Incarnation:
@@ -160,9 +166,8 @@ func (o *lone) run(w *worker, core actors.Core, m actors.Message) (ends bool, wh
 		}
 	}()
 	now := w.beginStep()
-	w.probe.handles(o.box.kind, m)
-	if w.out.Packs = !o.box.kind.traits.Private; o.keeps {
-		m = life.Mark(m, &w.out)
+	if w.runsApp {
+		m = w.prepare(o.box.kind, m, o.keeps)
 	}
 	core.Step(now, m, &w.out)
 	ends, why = o.apply(w, now)

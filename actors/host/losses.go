@@ -34,6 +34,9 @@ type unlogged struct {
 
 // lose counts a message for an actor, or a request from one, and logs its type.
 func (h *Host) lose(who actors.Address, what any, why dropReason) {
+	if _, isBarrier := what.(life.Barrier); isBarrier {
+		return
+	}
 	h.drop(why, 1)
 	hasEnded := why == noActor || why == afterStop
 	if why == staleFor || hasEnded && h.traits[who.Kind].Fleeting {

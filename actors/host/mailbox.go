@@ -22,6 +22,8 @@ type (
 	packed = scratch.Packed[actors.Message]
 )
 
+var packs = sync.Pool{New: func() any { return new(pack) }}
+
 // chunk is a run of deliveries. It has one owner at a time: the actor that fills
 // it, a mailbox, the actor that works on it, a pool.
 type chunk struct {

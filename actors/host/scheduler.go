@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/life"
 )
 
 const (
@@ -64,7 +65,9 @@ type worker struct {
 
 	now    time.Time
 	left   int       // Steps until the next reading of the clock
-	paced  time.Time // when effort was 0; zero = at the next reading
+	began  time.Time // of its time slice; zero = at the next reading
+	yields bool      // that slice is over
+	paced  time.Time // when effort was 0
 	effort int       // Steps and effects
 	short  bool      // the result of the last measurement
 
@@ -89,7 +92,8 @@ func (h *Host) borrowWorker() *worker {
 		return w
 	}
 	w := &worker{h: h, id: h.workers.lastID.Add(1)}
-	w.out.LastID, w.baton.worker, w.probe.watchdog = firstID(), w, &h.watchdog
+	w.out.LastID, w.out.PackPool = firstID(), &packs
+	w.baton.worker, w.probe.watchdog = w, &h.watchdog
 	return w
 }
 
@@ -101,27 +105,23 @@ func (w *worker) giveBack() {
 	if cap(w.out.Effects) > keepEffects {
 		w.out.Effects = nil
 	}
-	w.left, w.effort, w.paced = 0, 0, time.Time{}
-	w.probe.rest()
+	w.left, w.began, w.yields = 0, time.Time{}, false
+	if w.runsApp {
+		w.probe.rest()
+	}
 	w.h.workers.idle.Put(w)
 }
 
 // run begins with m, and ends when nothing waits. If the last Step has woken a mailbox that
 // protoactor runs, it returns that.
 func (w *worker) run(m *mailbox) *mailbox {
-	var began time.Time
-	for turns := 1; m != nil && m.process == nil; turns++ {
+	for m != nil && m.process == nil {
 		if w.turn(m, chunkSize) {
 			w.woken = append(w.woken, m)
 		}
-		m = w.next()
-		switch look := !w.keeps || turns%paceRun == 0; {
-		case !look || m == nil:
-		case began.IsZero():
-			began = w.now
-		case w.now.Sub(began) > timeSlice:
+		if m = w.next(); m != nil && w.yields {
 			runtime.Gosched()
-			began, w.left = time.Time{}, 0
+			w.left, w.began, w.yields = 0, time.Time{}, false
 		}
 	}
 	return m
@@ -145,12 +145,11 @@ func (w *worker) turn(m *mailbox, most int) (more bool) {
 			w.left = 0
 		}
 		handled, ended := m.owner.work(w, work)
-		if returned = ended; ended {
-			w.flood = flood{}
-			return false
-		}
 		if most -= handled; w.flood.added > 0 {
 			w.slowDown(m, handled)
+		}
+		if returned = ended; ended {
+			return false
 		}
 	}
 }
@@ -166,28 +165,44 @@ func (w *worker) beginStep() time.Time {
 	return w.now
 }
 
-// readClock also decides whether the worker should have a lane.
+// prepare returns the message for the Core of an application's actor, which keeps a question or not.
+func (w *worker) prepare(k *kind, m actors.Message, keeps bool) actors.Message {
+	w.probe.handles(k, m)
+	if w.out.Packs = true; keeps && w.out.Asker != 0 {
+		return life.Mark(m, &w.out)
+	}
+	return m
+}
+
 func (w *worker) readClock() {
-	w.now = w.h.clock.now()
+	// The flag is cleared first, so that an inspector who takes the lane later leaves it set.
+	inspected := w.inspected.Load() && w.inspected.Swap(false)
+	if w.now, w.left = w.h.clock.now(), 0; !w.runsApp {
+		return
+	}
 	w.probe.advance()
-	inspected := w.inspected.Load()
-	switch {
-	case w.paced.IsZero():
-		w.paced, w.effort = w.now, 0
-	case inspected || !w.keeps && w.effort >= paceRun:
-		w.short = w.now.Sub(w.paced) < time.Duration(w.effort)*shortStep
-		w.paced, w.effort = w.now, 0
-		if w.runsApp && w.short {
-			w.takeLane()
-		} else {
-			w.leaveLane()
-		}
+	if w.began.IsZero() {
+		w.began, w.paced, w.effort = w.now, w.now, 0
+	} else {
+		w.yields = w.now.Sub(w.began) > timeSlice
 	}
-	if inspected {
-		w.inspected.Store(false)
+	if provesPace := !w.keeps && w.effort >= paceRun; provesPace || inspected {
+		w.judgePace()
 	}
-	if w.left = 0; w.keeps {
+	if w.keeps {
 		w.left = 4 * paceRun
+	}
+}
+
+// judgePace decides whether the worker should have a lane.
+func (w *worker) judgePace() {
+	if w.effort > 0 {
+		w.short = w.now.Sub(w.paced) < time.Duration(w.effort)*shortStep
+	}
+	if w.paced, w.effort = w.now, 0; w.short {
+		w.takeLane()
+	} else {
+		w.leaveLane()
 	}
 }
 

@@ -295,6 +295,8 @@ func (s *shard) control(id uint64, c *control) {
 		return
 	case (c.system || len(s.seats) > 0) && s.extended(i, id, c):
 		return
+	case c.ask != 0 && s.h.passesBarrier(c):
+		return
 	case c.incarnation != 0 && c.incarnation != r.incarnation:
 		s.h.dropControl(s.kind.address(id), c, staleFor)
 		return
@@ -371,7 +373,10 @@ func (s *shard) run(core actors.Core, i uint32, r *record, m actors.Message) (en
 	}()
 	s.out.Self.ID = r.id
 	if s.worker != nil {
-		m = s.beginAppStep(i, m)
+		s.now = s.worker.beginStep()
+		s.worker.effort += 2
+		keeps := s.out.Asker != 0 && s.seats[i] != nil && s.seats[i].keeps
+		m = s.worker.prepare(s.kind, m, keeps)
 	} else if !s.kind.traits.Brief {
 		s.stepTime()
 	}
@@ -379,18 +384,6 @@ func (s *shard) run(core actors.Core, i uint32, r *record, m actors.Message) (en
 	ends, why = s.apply(i, r)
 	returned = true
 	return ends, why
-}
-
-// beginAppStep does what only the Steps of an application need, and returns the message for the Core.
-func (s *shard) beginAppStep(i uint32, m actors.Message) actors.Message {
-	w := s.worker
-	s.now = w.beginStep()
-	w.effort += 2
-	w.probe.handles(s.kind, m)
-	if s.out.Packs = true; s.out.Asker != 0 && s.seats[i] != nil && s.seats[i].keeps {
-		return life.Mark(m, s.out)
-	}
-	return m
 }
 
 // remove takes an actor out. x is its extension, or nil.

@@ -28,8 +28,8 @@ type probe struct {
 
 	beat    atomic.Uint64 // changes with its progress; 0 = at rest
 	listed  atomic.Bool
-	kind    atomic.Pointer[kind] // nil = not an application's
-	message atomic.Value         // a reflect.Type
+	kind    atomic.Pointer[kind]
+	message atomic.Value // a reflect.Type
 
 	seen  uint64 // these belong to the watchdog
 	looks int
@@ -103,7 +103,7 @@ func (d *watchdog) stuck() (found map[*kind]any) {
 		}
 		p.looks++
 		k := p.kind.Load()
-		if p.looks < stuckLooks || k == nil || k.traits.Private || time.Since(d.warned[k]) < stacksEvery {
+		if p.looks < stuckLooks || k == nil || time.Since(d.warned[k]) < stacksEvery {
 			continue
 		}
 		if found == nil {

@@ -159,8 +159,7 @@ func newKith(sharded bool, workload string) *kith {
 		{Kind: playerKind, New: func(uint64, time.Time) actors.Core { return &player{} }},
 		{Kind: skynetKind, New: func(uint64, time.Time) actors.Core { return &skynet{} }},
 		{Kind: senderKind, New: func(uint64, time.Time) actors.Core { return &sender{sink} }},
-		// The other runtimes' mailboxes have no bound.
-		{Kind: collectorKind, New: func(uint64, time.Time) actors.Core { return &collector{} }, Mailbox: 1 << 30},
+		{Kind: collectorKind, New: func(uint64, time.Time) actors.Core { return &collector{} }},
 	}
 	specs = append(specs, runtimeSpecs()...)
 	for i := range specs {

@@ -7,5 +7,5 @@
 //		})
 //	}
 //
-// The manual is docs/actors.md.
+// The manual is docs/node-actors.md.
 package command

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -92,5 +93,30 @@ func TestOneNodeWarnsOfTypesThatCannotCrossNodes(t *testing.T) {
 		})))
 		sleep(time.Second)
 		require.Equal(t, 1, warnings("unlistedRequest"))
+	})
+}
+
+func TestAdmitSlowsAProducerOnAnyNode(t *testing.T) {
+	onThreeNodes(t, func(t *testing.T, c *threeNodes) {
+		const messages = 30_000
+		var handled atomic.Int64
+		slow := c.do(func(*probe, time.Time, *actors.Outbox) {
+			if handled.Add(1)%100 == 0 {
+				time.Sleep(10 * time.Millisecond)
+			}
+		})
+		for via := range 2 { // at least one of them is not the owner
+			n, to := c.Node(via), at(hashedKind, 1)
+			handled.Store(0)
+			for sent := range int64(messages) {
+				require.NoError(t, n.Admit(t.Context(), to))
+				require.NoError(t, n.Start(to, slow))
+				require.Less(t, sent-handled.Load(), int64(25_000))
+			}
+			sleep(5 * time.Second)
+			require.EqualValues(t, messages, handled.Load())
+		}
+		require.NoError(t, c.Node(0).Admit(t.Context(), durable("a")))
+		require.ErrorContains(t, c.Node(0).Admit(t.Context(), at(1, 1)), "not in node.Options.Kinds")
 	})
 }

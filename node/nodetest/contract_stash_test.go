@@ -110,6 +110,7 @@ func TestKillingAChildWithALongQueue(t *testing.T) {
 		for range 1000 {
 			r.send(child, slow)
 		}
+		r.wait(time.Millisecond)
 		r.tell(first, func(_ *probe, _ time.Time, out *actors.Outbox) {
 			out.StopChild(child)
 			out.KillChild(child)

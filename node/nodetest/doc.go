@@ -6,6 +6,6 @@
 //	c.Start(3)
 //	c.Await() // until the running nodes see exactly each other
 //
-// Here open passes its Machine to node.Open. See "Testing a cluster" in docs/actors.md. The package also has a
+// Here open passes its Machine to node.Open. See "Testing a cluster" in docs/node-actors.md. The package also has a
 // configuration, clients that send fixes, and a way to read what a node has stored of them.
 package nodetest

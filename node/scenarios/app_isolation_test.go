@@ -84,7 +84,7 @@ func TestR6_R7_AnOverloadedApplicationFailsNoUser(t *testing.T) {
 		var ended atomic.Int32
 		for range 10_000 {
 			asks.Go(func() {
-				_, _ = n.Ask(ctx, blocked, errand{})
+				_, _ = n.Request(ctx, blocked, errand{})
 				ended.Add(1)
 			})
 		}
@@ -169,7 +169,7 @@ func TestR12_APausedNodeReplacesItsSingleton(t *testing.T) {
 		require.NoError(ct, c.node.Send(singleton, errand{Do: "mark"}))
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		seen, err := c.node.Ask(ctx, singleton, errand{Do: "read"})
+		seen, err := c.node.Request(ctx, singleton, errand{Do: "read"})
 		require.NoError(ct, err)
 		require.Contains(ct, seen, "mark")
 	}, patience, poll)

@@ -93,7 +93,7 @@ func awaitSeen(t *testing.T, n *Node, to actors.Address, want string) {
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		seen, err := n.Ask(ctx, to, errand{Do: "read"})
+		seen, err := n.Request(ctx, to, errand{Do: "read"})
 		require.NoError(c, err)
 		require.Equal(c, want, seen)
 	}, patience, poll)
@@ -138,7 +138,7 @@ func testApp(t *testing.T, tw *town) {
 	n := tw.node
 	local, hashed, singleton := actors.Address{Kind: localKind, ID: 1}, actors.Address{Kind: hashedKind, ID: 1}, actors.Address{Kind: singletonKind}
 
-	_, err := n.Ask(t.Context(), hashed, errand{Do: "read"})
+	_, err := n.Request(t.Context(), hashed, errand{Do: "read"})
 	require.ErrorIs(t, err, host.ErrNoActor)
 	require.NoError(t, n.Start(hashed, errand{Do: "call"}))
 	awaitSeen(t, n, hashed, "result ")
@@ -257,12 +257,16 @@ func TestOpen_RefusesWrongOptions(t *testing.T) {
 
 func TestActorGuide_CodeIsFromTheExamples(t *testing.T) {
 	var examples []byte
-	for _, file := range []string{"../example_test.go", "../example_durable_test.go", "../../actors/example_patterns_test.go", "../../cmd/command/example_test.go", "../nodetest/cluster_test.go"} {
+	for _, file := range []string{
+		"../example_test.go", "../example_durable_test.go", "../nodetest/cluster_test.go", "../nodetest/topic_test.go",
+		"../../actors/example_patterns_test.go", "../../actors/host/example_calls_test.go", "../../actors/host/example_pool_test.go",
+		"../../cmd/command/example_test.go", "../../examples/counter/main.go",
+	} {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
 		examples = append(examples, text...)
 	}
-	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(manual(t, "actors.md"), -1)
+	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(manual(t, "actors.md")+manual(t, "node-actors.md"), -1)
 	require.NotEmpty(t, blocks)
 	for _, block := range blocks {
 		require.Contains(t, string(examples), block[1])

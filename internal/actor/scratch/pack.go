@@ -14,3 +14,9 @@ type Packed[M any] struct {
 	Kind    uint8
 	Start   bool
 }
+
+// Pool lends out empty packs, as a sync.Pool does.
+type Pool interface {
+	Get() any
+	Put(any)
+}

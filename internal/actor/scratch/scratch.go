@@ -10,6 +10,8 @@ type Space struct {
 	Reused any  // a value that effects may point to until they have been applied
 	InUse  bool // Reused belongs to the current Step
 
+	PackPool Pool // set if Packs ever is
+
 	// A runtime sets these for an application's Step, and Reset clears them.
 	Packs  bool   // it understands a Pack; a wrapper that reads messages clears this
 	Marked uint64 // the question with which it has marked the message; 0 = none

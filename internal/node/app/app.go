@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/courier"
 	"github.com/kith-nearby/kith/internal/actor/durable"
+	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/work/task"
@@ -98,7 +99,7 @@ func (a *App) Courier() courier.Config {
 	c := courier.Default()
 	c.Types = map[string]any{"kith:wake": &roomactor.Wake{}, "kith:failure": roomactor.Failure{}}
 	c.Types["kith:inspect"], c.Types["kith:status"] = &roomactor.Inspect{}, roomactor.Status{}
-	c.Types["kith:due"] = &durable.Wake{}
+	c.Types["kith:due"], c.Types["kith:barrier"] = &durable.Wake{}, life.Barrier{}
 	maps.Copy(c.Types, a.types)
 	for _, p := range a.placed {
 		c.Placed = append(c.Placed, p.kind)

@@ -162,7 +162,7 @@ func (p *member) open(t *testing.T, types map[string]any) {
 	newWorker := func(uint64, time.Time) actors.Core { return worker{p} }
 	var err error
 	p.app, err = New([]Kind{
-		{Spec: host.Spec{Kind: workerKind, Name: "worker", New: newWorker}, Scope: Hashed},
+		{Spec: host.Spec{Kind: workerKind, Name: "worker", New: newWorker, Mailbox: 16_384}, Scope: Hashed},
 		{Spec: host.Spec{Kind: shardedKind, Name: "sharded", New: newWorker, Placement: host.Sharded, Mailbox: 16_384}, Scope: Hashed},
 		{Spec: host.Spec{Kind: singletonKind, Name: "singleton", New: newWorker}, Scope: Singleton},
 	}, types)

@@ -1,5 +1,5 @@
 // Package app runs what an embedding program adds to a node: kinds of actor, services, message
-// types and a hook for positions. See docs/actors.md.
+// types and a hook for positions. See docs/node-actors.md.
 //
 //	A1 A hashed actor or a singleton starts only on the node that this node's view names as its
 //	   owner, and stops when the view names another. Its state is not carried over.

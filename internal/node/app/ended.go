@@ -100,7 +100,7 @@ func (r *Rooms) runEpilogue(ctx context.Context, actor actors.Address, e *roomac
 			r.host().Start(actor, &roomactor.LastStep{})
 		}
 		step := steps[i]
-		switch _, err := r.host().Ask(ctx, actor, func(actors.Ask) actors.Message { return step }); {
+		switch _, err := r.host().Exchange(ctx, actor, func(actors.Ask) actors.Message { return step }); {
 		case errors.Is(err, host.ErrStopped) && step.Skippable():
 			steps, i = slices.Delete(steps, i, i+1), -1
 		case err != nil:

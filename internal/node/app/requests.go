@@ -25,7 +25,7 @@ func (a *App) Request(ctx context.Context, h *host.Host, to actors.Target, m act
 		if err := a.Check(to.(actors.Address), m); err != nil {
 			return nil, err
 		}
-		return life.Outcome(h.Ask(ctx, to.(actors.Address), func(actors.Ask) actors.Message { return m }))
+		return h.Ask(ctx, to.(actors.Address), func(actors.Ask) actors.Message { return m })
 	}
 	i := slices.IndexFunc(a.specs, func(s host.Spec) bool { return s.Kind == name.Kind })
 	if i < 0 {
@@ -49,7 +49,7 @@ func (a *App) askDurable(ctx context.Context, h *host.Host, name actors.Name, m 
 	for pause := life.NextPause(0); ; pause = life.NextPause(pause) {
 		to := life.AddressOf(name)
 		to.Node = a.placed[i].Owner(to.ID)
-		answer, err := life.Outcome(h.Ask(ctx, to, func(actors.Ask) actors.Message { return question }))
+		answer, err := h.Ask(ctx, to, func(actors.Ask) actors.Message { return question })
 		if err != host.ErrNoActor {
 			return answer, err
 		}

@@ -269,7 +269,7 @@ func (r *Rooms) ask(ctx context.Context, kind actors.Kind, id presence.RoomID, m
 		case kind != actors.NoKind && actor.Kind != kind:
 			return nil, errOtherKind
 		}
-		answer, err := r.host().Ask(ctx, actor, func(actors.Ask) actors.Message { return m })
+		answer, err := r.host().Exchange(ctx, actor, func(actors.Ask) actors.Message { return m })
 		if err != nil {
 			r.directory.forget(id)
 		}

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"context"
 	"fmt"
 	"reflect"
 	"slices"
@@ -27,4 +28,20 @@ func (a *App) Tell(h *host.Host, to actors.Name, m actors.Message) error {
 		return fmt.Errorf("messages to kind %s may cross nodes; add %T to node.Options.Messages", name, m)
 	}
 	return h.Post(transit.Delivery{To: life.AddressOf(to), Message: &life.Keyed{Key: to.Key, Message: m}, Start: true})
+}
+
+// Admit implements node.Node.Admit.
+func (a *App) Admit(ctx context.Context, h *host.Host, to actors.Target) error {
+	address, _ := to.(actors.Address)
+	if name, named := to.(actors.Name); named {
+		address = life.AddressOf(name)
+	}
+	i := slices.IndexFunc(a.specs, func(s host.Spec) bool { return s.Kind == address.Kind })
+	switch {
+	case i < 0:
+		return fmt.Errorf("kind %d is not in node.Options.Kinds", address.Kind)
+	case a.Rooms.kinds[a.specs[i].Name] != 0:
+		return fmt.Errorf("kind %s runs in rooms, and takes only requests; use Request", a.specs[i].Name)
+	}
+	return h.Admit(ctx, address)
 }

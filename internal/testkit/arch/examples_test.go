@@ -25,7 +25,7 @@ var (
 var documentedPackages = []string{"actors", "actors/actorstest", "actors/host", "feed", "geo", "node", "presence", "sdk/go/kith"}
 
 // infallible matches the calls that look as if they returned an error, and return none.
-var infallible = regexp.MustCompile(`^(out\.\w+|strings\.Cut|room\.Saved|[chw]\.(Start|Send)|s\.Close|mux\.Handle|t\.Run|running\.Wait)$`)
+var infallible = regexp.MustCompile(`^(out\.\w+|strings\.Cut|room\.Saved|[chw]\.(Start|Send)|s\.Close|mux\.Handle|t\.Run|(running|callers)\.Wait)$`)
 
 // fallibleNames returns the names of the functions and methods whose last result is an error.
 func fallibleNames(t *Tree) []string {

@@ -44,7 +44,7 @@ var Folders = []Folder{
 		Path: "actors", Job: "the contract between actors and the runtime",
 		May: []string{"presence", "internal/registry", "geo", "internal/actor/life/calls", "internal/actor/scratch", "internal/mesh"}, Test: []string{"actors/actorstest", "actors/host"},
 	},
-	{Path: "internal/actor/life", Job: "an actor's keyed timers, requests, children and supervision, for the host and the simulation; pure", May: []string{"actors", "internal/actor/life/calls"}},
+	{Path: "internal/actor/life", Job: "an actor's keyed timers, requests, children and supervision, for the host and the simulation; pure", May: []string{"actors", "internal/actor/life/calls", "internal/actor/scratch"}},
 	{Path: "internal/actor/scratch", Job: "the part of an Outbox that only a server's actors use"},
 	{Path: "internal/actor/transit", Job: "what hosts exchange with each other and with links", May: []string{"actors", "internal/mesh"}},
 	{Path: "internal/actor/port", Job: "how a server builds itself into the runtime", May: []string{"actors", "internal/actor/scratch", "internal/actor/transit", "internal/mesh"}},
@@ -203,6 +203,7 @@ var Folders = []Folder{
 		Path: "examples/convoy", Job: "an example of a room actor that referees; a module of its own",
 		May: []string{"actors", "actors/host", "cmd/command", "geo", "node", "presence"}, Test: []string{"actors/actorstest"},
 	},
+	{Path: "examples/counter", Job: "the first program of the manual of actors", May: []string{"actors", "actors/host"}, Test: []string{"node", "node/config", "node/nodetest"}},
 	{
 		Path: "examples/dispatch", Job: "an example of durable actors, requests and timers; a module of its own",
 		May: []string{"actors", "actors/host", "cmd/command", "geo", "node", "presence"}, Test: []string{"actors/actorstest"},
@@ -227,7 +228,7 @@ var Folders = []Folder{
 		Path: "internal/sim", Job: "a simulated population, and an oracle that checks what it is shown",
 		May: []string{"sdk/go/kith", "presence", "geo"},
 	},
-	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/sys/cgroup", "internal/node/database", "internal/node/doctor", "internal/node/membership"}, everything...), Test: []string{"node/nodetest", "internal/node/pages"}},
+	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/sys/cgroup", "internal/node/database", "internal/node/doctor", "internal/node/membership", "internal/node/backing"}, everything...), Test: []string{"node/nodetest", "internal/node/pages"}},
 	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"bench/...", "cmd/command", "internal/work/backoff", "internal/domain/rest", "internal/testkit/port", "internal/testkit/servers", "internal/testkit/worldtest"}, everything...)},
 	{Path: "internal/testkit/arch", Job: "this"},
 	{Path: "internal/node/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"internal/registry/registrytest", "internal/testkit/worldtest"}, services...)},
@@ -463,7 +464,7 @@ var globalCalls = []struct {
 	{
 		"log/slog",
 		[]string{"Default", "Debug", "Info", "Warn", "Error", "Log", "LogAttrs", "DebugContext", "InfoContext", "WarnContext", "ErrorContext"},
-		[]string{"cmd/internal/cli", "examples/dispatch", "examples/trip"}, // command.Main sets their default logger
+		[]string{"cmd/internal/cli", "examples/dispatch", "examples/trip", "actors/host"}, // command.Main sets their default logger; a host alone may be given none
 		"log to the *slog.Logger that was passed",
 	},
 	{
