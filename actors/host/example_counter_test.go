@@ -23,16 +23,16 @@ func (c *counter) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
 
 func Example() {
 	ctx := context.Background()
-	h, err := host.Open(host.Default(), host.Ports{}, []host.Spec{{
+	h, err := host.New(host.Spec{
 		Kind: actors.FirstAppKind,
 		New:  func(uint64, time.Time) actors.Core { return new(counter) },
-	}}, nil, nil)
+	})
 	if err != nil {
 		log.Fatal(err)
 	}
 	visits := actors.Address{Kind: actors.FirstAppKind, ID: 1}
 	h.Start(visits, &actors.Begin{})
-	fmt.Println(h.Ask(ctx, visits, func(actors.Ask) actors.Message { return next{} }))
+	fmt.Println(host.Ask(ctx, h, visits, next{}))
 	fmt.Println(h.Close(ctx))
 	// Output:
 	// 1 <nil>
