@@ -16,6 +16,8 @@ type Began struct {
 	Tenure uint64
 	State  []byte    // of the last Save; empty if there was none
 	Wake   time.Time // of the last Save, rounded up to a millisecond
+	// Users are those of the last Save. The Core must not modify them.
+	Users []presence.PublicID
 }
 
 // Save is a durable actor's argument of Outbox.Call. It replaces all that the actor has stored,

@@ -2,6 +2,7 @@ package actors_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -114,7 +115,7 @@ func TestPersist_WhichStepsSave(t *testing.T) {
 		{"SkipSave and Stop", func(n *number, out *actors.Outbox) { n.SkipSave(); n.V++; out.Stop() }, saved(`{"V":2}`, later)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			require.Equal(t, c.want, saves(loaded(t, `{"Unknown":true, "V":1}`, later), c.step))
+			require.Equal(t, c.want, saves(loaded(t, `{"v": 1}`, later), c.step))
 		})
 	}
 }
@@ -252,29 +253,58 @@ func TestPersist_AStaleCopyDoesNotAnswer(t *testing.T) {
 	require.Positive(t, answers)
 }
 
-// The manual's section on changing a state exists because of this.
-func TestPersist_TheNextSaveDropsUnknownFields(t *testing.T) {
-	d := deploy(holding[struct{ Old int }]())
-	mustSwap(t, d, struct{ Old int }{1})
-	d.restart(holding[struct{ New int }]())
-	require.Zero(t, mustSwap(t, d, struct{ New int }{2}))
-	require.Equal(t, `{"V":{"New":2}}`, d.state())
+func TestPersist_AStringIsNeverChanged(t *testing.T) {
+	type texts map[string][]string
+	for name, invalid := range map[string]texts{"a value": {"key": {"secret\xff"}}, "a key": {"secret\xff": nil}} {
+		t.Run(name, func(t *testing.T) {
+			d := deploy(holding[texts]())
+			mustSwap(t, d, texts{"\ufffd": {"<é>"}})
+			_, err := swap(d, invalid)
+			require.Error(t, err)
+			require.Equal(t, "{\"V\":{\"\ufffd\":[\"\\u003cé\\u003e\"]}}", d.state())
+			crash := errors.Join(d.Crashes...)
+			require.ErrorContains(t, crash, "is not valid UTF-8; use []byte")
+			require.NotContains(t, crash.Error()+err.Error(), "secret")
+		})
+	}
+}
+
+// Raw JSON is saved as it is, so rows with such values exist.
+func TestPersist_RawJSONNeedNotBeUnicode(t *testing.T) {
+	type payload struct {
+		Raw  json.RawMessage
+		Text string
+	}
+	for _, raw := range []string{`"\ud83d"`, "\"\xff\""} {
+		d, want := deploy(holding[payload]()), payload{json.RawMessage(raw), "\ufffd"}
+		mustSwap(t, d, want)
+		d.restart(d.release)
+		require.Equal(t, want, mustSwap(t, d, want))
+		_, err := swap(d, payload{want.Raw, "\xff"})
+		require.Error(t, err)
+	}
 }
 
 // The log has only the type of a panic, and the manual lists these.
 func TestPersist_EachCauseOfAPanicHasItsType(t *testing.T) {
+	type mixed struct {
+		N float64
+		S string
+	}
 	typeOfPanic := func(steps ...actors.Message) (name string) {
 		defer func() { name = fmt.Sprintf("%T", recover()) }()
-		core := holding[float64]()(0, noon)
+		core := holding[mixed]()(0, noon)
 		for _, m := range steps {
 			saves(core, m)
 		}
 		return ""
 	}
-	callSave := script[float64](func(h *holder[float64], out *actors.Outbox) { h.SkipSave(); out.Call(actors.Save{}) })
-	setNaN := script[float64](func(h *holder[float64], _ *actors.Outbox) { h.V = math.NaN() })
+	callSave := script[mixed](func(h *holder[mixed], out *actors.Outbox) { h.SkipSave(); out.Call(actors.Save{}) })
+	setNaN := script[mixed](func(h *holder[mixed], _ *actors.Outbox) { h.V.N = math.NaN() })
+	setBytes := script[mixed](func(h *holder[mixed], _ *actors.Outbox) { h.V.S = "\xff" })
 	require.Equal(t, "actors.unreadableState", typeOfPanic(&actors.Began{State: []byte("{")}))
 	require.Equal(t, "actors.unwritableState", typeOfPanic(&actors.Began{}, setNaN))
+	require.Equal(t, "actors.invalidUTF8InState", typeOfPanic(&actors.Began{}, setBytes))
 	require.Equal(t, "actors.persistWithSave", typeOfPanic(&actors.Began{}, callSave))
 	require.Equal(t, "actors.persistNotDurable", typeOfPanic(&actors.Begin{}))
 	require.Equal(t, "actors.persistNotDurable", typeOfPanic(&actors.RoomBegan{}))

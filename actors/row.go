@@ -14,6 +14,7 @@ type Row struct {
 	Wake time.Time `json:"-"`
 
 	skipSave bool
+	intact   bool // set before each Step, so that a reset of the whole state shows
 }
 
 // SkipSave spares the current Step the encoding of the state and the commit. Its answer may then

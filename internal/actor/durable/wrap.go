@@ -224,7 +224,7 @@ func (w *wrapper) onLoaded(now time.Time, o *Outcome, out *actors.Outbox) {
 		return
 	}
 	w.row.loaded(o)
-	began := &actors.Began{Key: w.key, Tenure: o.Tenure, State: o.State}
+	began := &actors.Began{Key: w.key, Tenure: o.Tenure, State: o.State, Users: o.Users}
 	if o.Wake != 0 {
 		began.Wake = time.UnixMilli(int64(o.Wake))
 		setTimer(dueKey, began.Wake, dueTimer{}, out)
