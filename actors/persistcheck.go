@@ -201,7 +201,20 @@ func isOpaque(t reflect.Type) bool {
 			return false
 		}
 		if !slices.Contains(collections, t.Kind()) {
-			return t.Kind() == reflect.Struct && t.Size() > 0 && len(savedFields(t)) == 0
+			return t.Kind() == reflect.Struct && holdsData(t) && len(savedFields(t)) == 0
+		}
+	}
+	return false
+}
+
+// holdsData reports whether t takes space for more than the mark of a request.
+func holdsData(t reflect.Type) bool {
+	if t.Kind() != reflect.Struct {
+		return t.Size() > 0
+	}
+	for field := range t.Fields() {
+		if field.Type != reflect.TypeFor[mark]() && holdsData(field.Type) {
+			return true
 		}
 	}
 	return false

@@ -115,3 +115,15 @@ func TestPersist_AcceptsWhatJSONRestores(t *testing.T) {
 	}
 	require.NotPanics(t, persist(state{inMemory: inMemory{1}, Capacity: 4, Optional: optional{Seats: map[string]int{}}, last: geo.Point{Lat: 1}}))
 }
+
+type keepsRequests struct {
+	actors.Row
+	Unsent []isFree
+}
+
+func (*keepsRequests) Users() []presence.PublicID                     { return nil }
+func (*keepsRequests) Step(time.Time, actors.Message, *actors.Outbox) {}
+
+func TestPersist_AcceptsARequestWithoutFields(t *testing.T) {
+	require.NotPanics(t, func() { actors.Persist(func() *keepsRequests { return &keepsRequests{} }) })
+}
