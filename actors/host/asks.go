@@ -59,7 +59,8 @@ type question struct {
 	attempt *attempt   // of that actor
 	asker   mesh.Node  // that node
 	at      actors.Address
-	place   int // in asks.at, plus one; 0 = the actor does not have it
+	control control // takes it to a local actor
+	place   int     // in asks.at, plus one; 0 = the actor does not have it
 }
 
 type reply struct {

@@ -19,8 +19,8 @@ func (h *Host) sendAll(b *baton, kind actors.Kind, m actors.Message) {
 	}
 }
 
-// Addresses lists the actors of a kind on this node. For a Sharded kind it waits for a turn
-// of each shard, so a HandleCast handler must not call it.
+// Addresses lists the actors of a kind on this node. For a Sharded kind it lists them by shard, and waits for a
+// turn of each, so a HandleCast handler must not call it.
 func (h *Host) Addresses(kind actors.Kind) (all []actors.Address) {
 	for _, o := range h.kinds[kind].lones() {
 		all = append(all, o.Address)

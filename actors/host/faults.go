@@ -21,12 +21,18 @@ type faults struct {
 	now  func() time.Time
 	name func(actors.Address) string
 
-	lines throttle.Lines[string]
+	lines throttle.Lines[subject]
+}
+
+// subject is what a line is about.
+type subject struct {
+	event string
+	kind  actors.Kind
 }
 
 // report must be called while the panic is being recovered.
 func (f *faults) report(value any, during string, who actors.Address) {
-	skipped, speak := f.lines.Allow(during+who.Kind.String(), f.now())
+	skipped, speak := f.lines.Allow(subject{during, who.Kind}, f.now())
 	if !speak {
 		return
 	}
@@ -36,7 +42,7 @@ func (f *faults) report(value any, during string, who actors.Address) {
 
 // panicked counts and reports the panic of a Core. Its owner removes the actor.
 func (h *Host) panicked(value any, core actors.Core, who actors.Address, m actors.Message) {
-	h.metrics.crashed(h.kinds[who.Kind].Name, panicSite, h.clock.now())
+	h.metrics.crashed(h.kinds[who.Kind], panicSite, h.clock.now())
 	h.faults.report(value, "step", who)
 	h.abandon(who, core, m)
 	if hook := h.kinds[who.Kind].OnPanic; hook != nil {
@@ -57,8 +63,8 @@ func panicSite() string {
 
 // crash counts and logs a crash that the runtime imposes on an actor. err has no message contents.
 func (h *Host) crash(who actors.Address, err error) {
-	h.metrics.crashed(h.kindName(who.Kind), func() string { return "limit" }, h.clock.now())
-	if skipped, speak := h.faults.lines.Allow("crash"+who.Kind.String(), h.clock.now()); speak {
+	h.metrics.crashed(h.kinds[who.Kind], func() string { return "limit" }, h.clock.now())
+	if skipped, speak := h.faults.lines.Allow(subject{"crash", who.Kind}, h.clock.now()); speak {
 		h.log.Error("actor crashed", "actor", h.name(who), "err", err, "more", skipped)
 	}
 }

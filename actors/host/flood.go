@@ -30,7 +30,7 @@ func (w *worker) noteFlood(n int, box *mailbox, to actors.Address) {
 func (w *worker) slowDown(own *mailbox, handled int) {
 	h, f := w.h, &w.flood
 	added, flooded := f.added, f.box
-	if _, speak := h.faults.lines.Allow("flood"+f.to.Kind.String(), h.clock.now()); speak {
+	if _, speak := h.faults.lines.Allow(subject{"flood", f.to.Kind}, h.clock.now()); speak {
 		h.log.Warn("an actor is far behind, so its senders are slowed; send less, or set Spec.Mailbox to drop the excess",
 			"actor", h.name(f.to), "queued", flooded.depth.Load(), "sender", h.name(f.from))
 	}

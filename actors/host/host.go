@@ -222,12 +222,12 @@ func (h *Host) Exchange(ctx context.Context, to actors.Address, question func(ac
 	case to.Node != 0:
 		h.askAway(to, q.ask, m)
 	case ctx.Done() != nil || h.traits[to.Kind].Registered:
-		c := asking(q.ask, m)
-		h.send(to, delivery{to.ID, &c}, c.start)
+		q.control = asking(q.ask, m)
+		h.send(to, delivery{to.ID, &q.control}, q.control.start)
 	default:
 		var b baton
-		c := asking(q.ask, m)
-		if _ = h.sendWith(&b, to, delivery{to.ID, &c}, c.start); b.next != nil {
+		q.control = asking(q.ask, m)
+		if _ = h.sendWith(&b, to, delivery{to.ID, &q.control}, q.control.start); b.next != nil {
 			b.next.runOnce()
 		}
 	}
@@ -251,7 +251,10 @@ func (h *Host) await(ctx context.Context, q *question) (any, error) {
 	if r.err != nil && errors.Is(r.err, ErrNoConnection) { // the other node may have noticed the loss before the question
 		h.askAway(q.at, q.ask, nil)
 	}
-	h.asks.spare.Put(q)
+	if r.err == nil { // otherwise its control may still be in a mailbox
+		q.control.Message = nil
+		h.asks.spare.Put(q)
+	}
 	return r.answer, r.err
 }
 

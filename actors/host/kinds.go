@@ -79,19 +79,21 @@ func (s *Spec) validate() error {
 // kind is a registered Spec and its running actors.
 type kind struct {
 	Spec
-	h          *Host
-	traits     port.Traits
-	shards     []*shard     // nil unless Sharded
-	high       int          // where Admit waits
-	killed     atomic.Int32 // see life.Supervision
-	mover      port.Mover   // the Placer, if it is one
-	restarts   prometheus.Counter
-	bounds                              // of dedicated mailboxes
-	running    atomic.Int64             // dedicated actors
-	stripes    [lonesStripes]loneStripe // dedicated actors, by id
-	queue      runQueue
-	supervisor supervisor
-	detours    detours
+	h           *Host
+	traits      port.Traits
+	shards      []*shard     // nil unless Sharded
+	high        int          // where Admit waits
+	killed      atomic.Int32 // see life.Supervision
+	mover       port.Mover   // the Placer, if it is one
+	restarts    prometheus.Counter
+	panics      prometheus.Counter
+	lastCrashAt int64                    // in Unix milliseconds; metrics.lastCrashMu guards it
+	bounds                               // of dedicated mailboxes
+	running     atomic.Int64             // dedicated actors
+	stripes     [lonesStripes]loneStripe // dedicated actors, by id
+	queue       runQueue
+	supervisor  supervisor
+	detours     detours
 }
 
 // register adds the kinds to a host that has not started yet.

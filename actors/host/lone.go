@@ -117,7 +117,7 @@ func (o *lone) deliver(w *worker, d delivery) {
 
 // start makes the Core, and delivers the starting message.
 func (o *lone) start(w *worker, c *control) {
-	core, first, pending := w.h.spawn(o.box.kind, o.ID, w.beginStep(), c)
+	core, first, pending := w.h.spawn(o.box.kind, o.ID, w.stepTime(), c)
 	if o.core, o.done = core, core == nil; o.done {
 		return
 	}
@@ -165,12 +165,11 @@ func (o *lone) run(w *worker, core actors.Core, m actors.Message) (ends bool, wh
 			w.away.flush(w.h)
 		}
 	}()
-	now := w.beginStep()
-	if w.runsApp {
+	if w.beginStep(); w.runsApp {
 		m = w.prepare(o.box.kind, m, o.keeps)
 	}
-	core.Step(now, m, &w.out)
-	ends, why = o.apply(w, now)
+	core.Step(w.now, m, &w.out)
+	ends, why = o.apply(w)
 	w.away.flush(w.h)
 	returned = true
 	return ends, why

@@ -1,8 +1,6 @@
 package host
 
 import (
-	"time"
-
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/transit"
 )
@@ -32,7 +30,7 @@ func (r *remoteBatch) send(h *Host) {
 	clear(all)
 }
 
-func (o *lone) apply(w *worker, now time.Time) (ends bool, why actors.ExitReason) {
+func (o *lone) apply(w *worker) (ends bool, why actors.ExitReason) {
 	h, out := w.h, &w.out
 	if w.watches.scanned {
 		w.watches = startWatches{}
@@ -74,7 +72,7 @@ func (o *lone) apply(w *worker, now time.Time) (ends bool, why actors.ExitReason
 			}
 			w.away.flush(h) // a request must not overtake these
 			x := o.seated(w)
-			if !x.call(now, o.Origin, e) {
+			if !x.call(w.now, o.Origin, e) {
 				return true, actors.Panicked
 			}
 			ends = x.Unsettled()
@@ -113,35 +111,13 @@ func (w *worker) send(to actors.Address, m actors.Message, start bool) {
 }
 
 func (o *lone) sendPack(w *worker, all []packed, k int) {
-	w.effort += len(all)
-	for len(all) > 0 {
-		to, n := actors.Address{Kind: actors.Kind(all[0].Kind), ID: all[0].ID}, 1
-		for !all[0].Start && n < len(all) && !all[n].Start && all[n].ID == to.ID && all[n].Kind == all[0].Kind {
-			n++
+	for to, run := range runs(all) {
+		if len(run) > 1 && !w.away.starts && w.postRun(to, run) {
+			continue
 		}
-		if n == 1 || !w.postRun(to, all[:n]) {
-			for i := range all[:n] {
-				o.send(w, to, all[i].Message, all[i].Start, k)
-			}
+		for i := range run {
+			o.send(w, to, run[i].Message, run[i].Start, k)
 		}
-		all = all[n:]
 	}
-	w.beginStep() // to the scheduler, each pack is a Step
-}
-
-// postRun posts several messages for one dedicated actor at once, and reports whether it could.
-func (w *worker) postRun(to actors.Address, run []packed) bool {
-	k := w.h.kinds[to.Kind]
-	if plain := k != nil && k.Placer == nil && !k.Broadcast; !plain || w.away.starts || w.h.muted.Load() {
-		return false
-	}
-	o := w.h.lones.find(to)
-	if o == nil {
-		return false
-	}
-	got := o.box.postRun(&w.baton, run)
-	if got == flooded {
-		w.noteFlood(len(run), &o.box, to)
-	}
-	return got != refused
+	w.endPack(len(all))
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
-	"github.com/kith-nearby/kith/internal/actor/scratch"
 )
 
 // delivery is one message on its way to the actor with that id. The kind of
@@ -15,14 +14,6 @@ type delivery struct {
 	id  uint64
 	msg actors.Message
 }
-
-// A Step with many messages leaves them in packs.
-type (
-	pack   = scratch.Pack[actors.Message]
-	packed = scratch.Packed[actors.Message]
-)
-
-var packs = sync.Pool{New: func() any { return new(pack) }}
 
 // chunk is a run of deliveries. It has one owner at a time: the actor that fills
 // it, a mailbox, the actor that works on it, a pool.

@@ -40,7 +40,6 @@ type metrics struct {
 
 	panics, restarts, crashLoops *prometheus.CounterVec // by kind
 	lastCrash                    *prometheus.GaugeVec   // by kind and site; one series per kind
-	lastCrashAt                  map[string]int64       // by kind, in Unix milliseconds
 	lastCrashMu                  sync.Mutex
 }
 
@@ -56,7 +55,6 @@ func newMetrics() *metrics {
 	m.panics = m.counterByKind("actor_panics_total", "Actors ended by a panic, by kind.")
 	m.restarts = m.counterByKind("actor_restarts_total", "Actors started again after a failure, by kind.")
 	m.crashLoops = m.counterByKind("actor_crash_loops_total", "Actors stopped for exceeding their restart limit, by kind.")
-	m.lastCrashAt = map[string]int64{}
 	m.lastCrash = m.auto.NewGaugeVec(prometheus.GaugeOpts{
 		Namespace: namespace, Name: "actor_last_crash_timestamp_seconds", Help: "Time and code location of the last panic, by kind; 0 if there was none.",
 	}, []string{"kind", "site"})
@@ -84,15 +82,15 @@ func (m *metrics) counterByKind(name, help string) *prometheus.CounterVec {
 
 // crashed records a panic. Finding its site costs more than a restart, so of several crashes in
 // one millisecond, the first stands for all.
-func (m *metrics) crashed(kind string, site func() string, at time.Time) {
+func (m *metrics) crashed(k *kind, site func() string, at time.Time) {
 	m.lastCrashMu.Lock()
 	defer m.lastCrashMu.Unlock()
-	if m.lastCrashAt[kind] != at.UnixMilli() {
-		m.lastCrashAt[kind] = at.UnixMilli()
-		m.lastCrash.DeletePartialMatch(labels("kind", kind))
-		m.lastCrash.WithLabelValues(kind, site()).Set(float64(at.UnixMilli()) / 1000)
+	if k.lastCrashAt != at.UnixMilli() {
+		k.lastCrashAt = at.UnixMilli()
+		m.lastCrash.DeletePartialMatch(labels("kind", k.Name))
+		m.lastCrash.WithLabelValues(k.Name, site()).Set(float64(at.UnixMilli()) / 1000)
 	}
-	m.panics.WithLabelValues(kind).Inc()
+	k.panics.Inc()
 }
 
 func (m *metrics) gauge(name, help, label, value string, read func() float64) {
@@ -104,7 +102,7 @@ func (m *metrics) watch(h *Host) {
 	for _, k := range h.registered {
 		m.gauge("actors", "Actors running on this node, by kind.", "kind", k.Name, func() float64 { return float64(k.count()) })
 		m.gauge("actor_mailbox_messages", "Messages queued or being handled, by kind.", "kind", k.Name, func() float64 { return float64(k.queued()) })
-		m.panics.WithLabelValues(k.Name)
+		k.panics = m.panics.WithLabelValues(k.Name)
 		k.restarts = m.restarts.WithLabelValues(k.Name)
 		m.crashLoops.WithLabelValues(k.Name)
 		m.lastCrash.WithLabelValues(k.Name, "")

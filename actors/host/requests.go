@@ -12,9 +12,9 @@ import (
 // attempt is a question whose asker is an actor of this node. Its parts share one allocation.
 type attempt struct {
 	question
-	request      *life.Attempt
-	asks, answer control
-	replied      bool // by a Reply, so the receiver has finished with asks
+	request *life.Attempt
+	answer  control
+	replied bool // by a Reply, so the receiver has finished with its control
 }
 
 // newAttempt reuses the actor's previous attempt if both of its controls have been delivered.
@@ -58,8 +58,8 @@ func (x *extension) Ask(request *life.Attempt) {
 		x.sender.send(to, questionOf(a.ask, m), false)
 		return
 	}
-	a.asks = asking(a.ask, m)
-	x.sender.send(to, &a.asks, a.asks.start)
+	a.control = asking(a.ask, m)
+	x.sender.send(to, &a.control, a.control.start)
 }
 
 // receiver returns where an attempt goes, and with which message. If a Directory must look for

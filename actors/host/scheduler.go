@@ -154,14 +154,25 @@ func (w *worker) turn(m *mailbox, most int) (more bool) {
 	}
 }
 
-// beginStep returns the time for a Step.
-func (w *worker) beginStep() time.Time {
+// beginStep makes now the time for a Step. It is small enough to be inlined.
+func (w *worker) beginStep() {
+	if w.left--; w.left < 0 || len(w.woken) > 0 || w.inspected.Load() {
+		w.catchUp()
+	}
+}
+
+func (w *worker) catchUp() {
 	if len(w.woken) > 0 {
 		w.handOn()
 	}
-	if w.left--; w.left < 0 || w.inspected.Load() {
+	if w.left < 0 || w.inspected.Load() {
 		w.readClock()
 	}
+}
+
+// stepTime is beginStep, and returns that time.
+func (w *worker) stepTime() time.Time {
+	w.beginStep()
 	return w.now
 }
 

@@ -129,7 +129,7 @@ func (o *lone) extended(w *worker, c *control) bool {
 	x := o.extension()
 	if signal, ok := x.signalOf(c); ok {
 		if x != nil || c.start {
-			o.seated(w).Receive(w.beginStep(), signal)
+			o.seated(w).Receive(w.stepTime(), signal)
 		}
 		return true
 	}

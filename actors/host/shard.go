@@ -35,10 +35,11 @@ type shard struct {
 	watches   startWatches
 	out       *actors.Outbox // the worker's, if it has one
 	worker    *worker        // of the current turn; nil if the kind is Registered
-	now       time.Time
+	now       *time.Time     // the worker's, if it has one
 	tick      uint64
 	batch     [deliveryRun]delivery // taken from local
 	ahead     [64]candidate         // of the next deliveries, see warm
+	latest    candidate             // the previous receiver, which a burst has again
 	wanted    [64]bool              // whether their Cores want another stage
 	warmers   bool                  // a Core here has been a Warmer
 	cold      bool                  // no reading ahead any more
@@ -72,7 +73,7 @@ func newShard(h *Host, k *kind, number int) *shard {
 	s.box.bounds = &bounds{kind: k, limit: k.limit, lossless: k.lossless, low: k.low}
 	if k.traits.Registered {
 		s.box.process, s.out = new(process), &actors.Outbox{Self: k.address(0), LastID: firstID()}
-		s.out.Shared = new(scratch.Shared)
+		s.out.Shared, s.now = new(scratch.Shared), new(time.Time)
 	} else {
 		s.box.owner = s
 	}
@@ -85,7 +86,7 @@ func (s *shard) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *chunk:
 		outdated := s.outdated()
-		s.now = s.h.clock.now()
+		*s.now = s.h.clock.now()
 		handled := s.turn(m, outdated)
 		s.box.baton.effort = int32(handled)
 	case *actor.Stopped:
@@ -101,7 +102,8 @@ func (s *shard) work(w *worker, c *chunk) (handled int, ended bool) {
 		s.end()
 		return 0, true
 	}
-	s.worker, s.out, s.now = w, &w.out, w.beginStep()
+	s.worker, s.out, s.now = w, &w.out, &w.now
+	w.beginStep()
 	w.out.Self.Kind = s.kind.Kind
 	return s.turn(c, nil), false
 }
@@ -109,17 +111,17 @@ func (s *shard) work(w *worker, c *chunk) (handled int, ended bool) {
 // stepTime returns the time for a Step. For Brief ones, a reading of the clock would stall their overlapping cache misses.
 func (s *shard) stepTime() time.Time {
 	if s.worker != nil {
-		s.now = s.worker.beginStep()
+		s.worker.beginStep()
 	} else if !s.kind.traits.Brief {
-		s.now = s.h.clock.now()
+		*s.now = s.h.clock.now()
 	}
-	return s.now
+	return *s.now
 }
 
 // turn works through c, and through what its Cores send each other meanwhile.
 func (s *shard) turn(c *chunk, outdated []transit.Delivery) (handled int) {
 	if s.worker == nil || s.wheel.Len() > 0 {
-		s.tick = s.h.clock.passed(s.now)
+		s.tick = s.h.clock.passed(*s.now)
 	}
 	for _, d := range outdated {
 		s.deliver(delivery{d.To.ID, d.Message}, 0)
@@ -242,6 +244,10 @@ func (s *shard) drainStarts() (handled int) {
 }
 
 func (s *shard) drainRun(most int) (handled int) {
+	if s.local.len() == 1 {
+		s.deliver(s.local.pop(), 0)
+		return 1
+	}
 	some := s.batch[:min(most, s.local.len(), deliveryRun)]
 	for i := range some {
 		some[i] = s.local.pop()
@@ -271,6 +277,7 @@ func (s *shard) deliver(d delivery, guess candidate) {
 		s.h.lose(s.kind.address(d.id), d.msg, noActor)
 		return
 	}
+	s.latest = candidate(i + 1)
 	s.step(i, r, d.msg)
 }
 
@@ -373,14 +380,14 @@ func (s *shard) run(core actors.Core, i uint32, r *record, m actors.Message) (en
 	}()
 	s.out.Self.ID = r.id
 	if s.worker != nil {
-		s.now = s.worker.beginStep()
+		s.worker.beginStep()
 		s.worker.effort += 2
 		keeps := s.out.Asker != 0 && s.seats[i] != nil && s.seats[i].keeps
 		m = s.worker.prepare(s.kind, m, keeps)
 	} else if !s.kind.traits.Brief {
 		s.stepTime()
 	}
-	core.Step(s.now, m, s.out)
+	core.Step(*s.now, m, s.out)
 	ends, why = s.apply(i, r)
 	returned = true
 	return ends, why

@@ -31,7 +31,7 @@ func (s *shard) apply(i uint32, r *record) (ends bool, why actors.ExitReason) {
 				s.send(d.To, d.Message, false)
 			}
 		case actors.Timer:
-			s.wheel.Arm(i, s.h.clock.due(e.At, s.now))
+			s.wheel.Arm(i, s.h.clock.due(e.At, *s.now))
 		case actors.Stop:
 			return true, actors.Stopped
 		default:
@@ -40,11 +40,7 @@ func (s *shard) apply(i uint32, r *record) (ends bool, why actors.ExitReason) {
 				continue
 			}
 			if p, ok := e.Value.(*pack); ok {
-				for _, d := range p.Items[:p.N] {
-					s.sendFrom(i, actors.Address{Kind: actors.Kind(d.Kind), ID: d.ID}, d.Message, d.Start, k)
-				}
-				s.worker.effort += p.N
-				s.worker.beginStep() // to the scheduler, each pack is a Step
+				s.sendPack(i, p.Items[:p.N], k)
 				continue
 			}
 			if !life.Handles(e.Value) {
@@ -55,7 +51,7 @@ func (s *shard) apply(i uint32, r *record) (ends bool, why actors.ExitReason) {
 				continue
 			}
 			x := s.seat(i)
-			if !x.call(s.now, s.origin(r), e) {
+			if !x.call(*s.now, s.origin(r), e) {
 				return true, actors.Panicked
 			}
 			ends = x.Unsettled()
@@ -113,7 +109,7 @@ func (s *shard) changeRoute(route int, start bool) {
 	case held == toOtherNodes:
 		s.beyond.flush(s.h)
 	case held != atOnce:
-		s.handOver(held - 1)
+		s.handOver(s.baton(), held-1)
 	}
 	if s.starting = atOnce; start && !s.kind.traits.Plain {
 		s.starting = route
@@ -133,7 +129,7 @@ func (s *shard) send(to actors.Address, m actors.Message, start bool) {
 		s.leaveBy(atOnce, false)
 		_ = s.h.sendLone(s.baton(), to, delivery{to.ID, m}, start)
 		return
-	case other.kind.limit > 0 && !s.admitted(other, to, m):
+	case s.fills(other) && !s.mayExceed(other, to, m):
 		return
 	case other == s:
 		if s.local.push(delivery{to.ID, m}); start && !s.kind.traits.Plain {
@@ -142,37 +138,49 @@ func (s *shard) send(to actors.Address, m actors.Message, start bool) {
 		return
 	}
 	s.leaveBy(other.place+1, start)
+	s.sendAcross(other, delivery{to.ID, m})
+}
+
+func (s *shard) sendAcross(other *shard, d delivery) {
 	c := s.away[other.place]
 	if c == nil {
 		c = newChunk(largest)
 		s.away[other.place], s.touched = c, append(s.touched, other.place)
 	}
-	if c.add(delivery{to.ID, m}); c.full() {
-		s.handOver(other.place)
+	if c.add(d); c.full() {
+		s.handOver(nil, other.place) // a whole chunk is worth another thread
 		// The shards of one kind can occupy all processors, while another kind's queue only grows.
-		if s.worker == nil && other.kind != s.kind && other.box.depth.Load() > yieldDepth {
+		if other.kind != s.kind && other.box.depth.Load() > yieldDepth {
 			runtime.Gosched()
 		}
 	}
 }
 
-// handOver flushes a chunk in the middle of a turn.
-func (s *shard) handOver(place int) {
-	if s.flush(s.baton(), place); s.away[place] == nil {
+// handOver flushes a chunk in the middle of a turn. b may be nil.
+func (s *shard) handOver(b *baton, place int) {
+	if s.flush(b, place); s.away[place] == nil {
 		s.away[place] = newChunk(largest)
 	}
 }
 
-// admitted reports whether other's mailbox takes m, with what this turn has not handed over yet.
-// If not, it drops m.
-func (s *shard) admitted(other *shard, to actors.Address, m actors.Message) bool {
+// depthOf is that of other's mailbox, with what this turn has not handed over yet.
+func (s *shard) depthOf(other *shard) int {
 	n := int(other.box.depth.Load())
 	if other == s {
 		n += s.local.len() - s.reported
 	} else if c := s.away[other.place]; c != nil {
 		n += c.n
 	}
-	switch got := other.box.admits(s.baton(), n, 1); {
+	return n
+}
+
+func (s *shard) fills(other *shard) bool {
+	return other.kind.limit > 0 && s.depthOf(other) >= other.kind.limit
+}
+
+// mayExceed reports whether other's full mailbox takes m. If not, it drops m.
+func (s *shard) mayExceed(other *shard, to actors.Address, m actors.Message) bool {
+	switch got := other.box.admits(s.baton(), s.depthOf(other), 1); {
 	case got == accepted || (delivery{to.ID, m}).exempt():
 	case got == flooded:
 		s.worker.noteFlood(1, &other.box, to)

@@ -133,7 +133,7 @@ func (s *supervisor) exited(id uint64, core actors.Core, why actors.ExitReason) 
 	if !exceeded {
 		return
 	}
-	if skipped, speak := s.h.faults.lines.Allow("loop"+s.kind.Name, s.h.clock.now()); speak {
+	if skipped, speak := s.h.faults.lines.Allow(subject{"loop", s.kind.Kind}, s.h.clock.now()); speak {
 		s.h.log.Error("actor stopped after repeated crashes", "actor", s.h.name(who), "cooldown", s.state.Cooldown, "more", skipped)
 	}
 	_ = s.escalate(id)

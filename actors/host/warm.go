@@ -24,7 +24,7 @@ const (
 func (s *shard) deliverAll(ds []delivery) {
 	if len(ds) == 1 || !s.warmers && s.directory.used <= fewActors {
 		for _, d := range ds {
-			s.deliver(d, 0)
+			s.deliver(d, s.latest)
 		}
 		return
 	}

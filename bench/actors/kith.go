@@ -32,7 +32,6 @@ const (
 
 type (
 	increment struct{ actors.Msg }
-	locate    struct{ actors.Msg }
 	ball      struct {
 		actors.Msg
 		Left, Sum int
@@ -79,8 +78,6 @@ func (p *player) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
 		}
 	case follow:
 		p.next = m.next
-	case locate:
-		out.Reply(out.Asker, out) // each shard has its own
 	}
 }
 
@@ -178,15 +175,14 @@ func newKith(sharded bool, workload string) *kith {
 
 // pair finds two players that share a shard, or two that do not.
 func (k *kith) pair(together bool) []actors.Address {
-	shardOf := func(a actors.Address) any {
-		k.Start(a, follow{})
-		return must(k.Ask(context.Background(), a, func(actors.Ask) actors.Message { return locate{} }))
+	for id := range uint64(1000) {
+		k.Start(actors.Address{Kind: playerKind, ID: id}, follow{})
 	}
-	first, second := actors.Address{Kind: playerKind, ID: 1}, actors.Address{Kind: playerKind, ID: 2}
-	for (shardOf(first) == shardOf(second)) != together {
-		second.ID++
+	byShard := k.Addresses(playerKind)
+	if together {
+		return byShard[:2]
 	}
-	return []actors.Address{first, second}
+	return []actors.Address{byShard[0], byShard[len(byShard)-1]}
 }
 
 func (k *kith) request(ctx context.Context, n int) (sum int) {
