@@ -148,6 +148,11 @@ func (w *World) supervise(who actors.Address, core actors.Core, why actors.ExitR
 	}
 }
 
+func (w *World) coolsDown(who actors.Address) bool {
+	k := w.kinds[who.Kind]
+	return k != nil && !k.durable && k.supervisor.Refuses(who)
+}
+
 func (k *kind) escalate(who actors.Address) error {
 	return k.supervisor.Escalate(fmt.Sprintf("%s:%d", k.Name, who.ID))
 }

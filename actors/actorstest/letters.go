@@ -54,6 +54,8 @@ func (w *World) deliverLetter(to actors.Address, l *letter) {
 		w.Start(to, l.message)
 	case w.cores[to] == nil && l.start && w.isHome(to):
 		w.spawn(to, l)
+	case w.cores[to] == nil && l.ask != 0 && w.coolsDown(to):
+		w.refuse(to, l, host.ErrCrashLoop)
 	case w.cores[to] == nil || restarts:
 		w.refuse(to, l, host.ErrNoActor)
 	case w.frozen[to] != nil:

@@ -202,6 +202,12 @@ func (a *asks) withdraw(ask actors.Ask) *question {
 	return q
 }
 
+func (a *asks) inHand(who actors.Address) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.at[who]) > 0
+}
+
 // returned undoes handed.
 func (a *asks) returned(ask actors.Ask) {
 	a.mu.Lock()

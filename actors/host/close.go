@@ -66,6 +66,7 @@ func (h *Host) shutDown(ctx context.Context) error {
 	h.asks.close()
 	h.watchdog.close()
 	h.closeLosses()
+	h.sumUpFaults()
 	close(h.down)
 	if h.registry != nil {
 		h.registry.Unregister(h.metrics.own)

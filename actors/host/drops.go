@@ -26,9 +26,16 @@ func (h *Host) dropControl(to actors.Address, c *control, why dropReason) {
 		h.asks.settle(c.ask, reply{err: ErrNoActor})
 	case c.incarnation != 0 && why == noActor:
 		h.fail(to, c, staleFor)
+	case c.ask != 0 && why == noActor && k.coolsDown(to.ID):
+		h.fail(to, c, crashLoop)
 	default:
 		h.fail(to, c, why)
 	}
+}
+
+// coolsDown reports whether an application's local actor is stopped for exceeding its restart limit.
+func (k *kind) coolsDown(id uint64) bool {
+	return k != nil && !k.traits.Private && k.Placer == nil && k.supervisor.refuses(id)
 }
 
 // missedMoving reports whether c is a request to a durable actor that has just ended or moved.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -32,7 +33,7 @@ func openLogged(t *testing.T, specs ...Spec) (*Host, func() []string) {
 		synctest.Wait()
 		for line := range strings.Lines(text.String()) {
 			_, line, _ = strings.Cut(line, `msg="message dropped" `)
-			lines = append(lines, strings.TrimSpace(line))
+			lines = append(lines, regexp.MustCompile(` hint=".*"`).ReplaceAllString(strings.TrimSpace(line), ""))
 		}
 		text.Reset()
 		return lines

@@ -47,7 +47,9 @@ func (p *pool) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		for range 4 {
 			out.SpawnChild(shouterKind, hire{pool: out.Self})
 		}
-	case vacant: // a worker has started, restarted or finished a job
+	case *actors.Down:
+		out.SpawnChild(shouterKind, hire{pool: out.Self})
+	case vacant: // a worker has started, or finished a job
 		p.idle = append(p.idle, m.worker)
 		out.Unstash()
 	case shout:
@@ -55,7 +57,7 @@ func (p *pool) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 			out.Stash(m)
 			return
 		}
-		out.Call(actors.Request{To: p.idle[0], Message: job{text: m.Text, asker: out.Asker}})
+		out.Call(actors.Request{To: p.idle[0], Message: job{text: m.Text, asker: out.Asker}, Timeout: time.Minute})
 		p.idle = p.idle[1:]
 	case *actors.Result:
 		if asker := m.Request.(actors.Request).Message.(job).asker; m.Err != nil {
@@ -82,7 +84,7 @@ func Example_workerPool() {
 	ctx := context.Background()
 	h, err := host.New(
 		host.Spec{Kind: poolKind, Name: "pool", New: func(uint64, time.Time) actors.Core { return &pool{} }},
-		host.Spec{Kind: shouterKind, Name: "worker", New: func(uint64, time.Time) actors.Core { return &shouter{} }},
+		host.Spec{Kind: shouterKind, Name: "worker", Policy: host.Policy{Restart: host.Temporary}, New: func(uint64, time.Time) actors.Core { return &shouter{} }},
 	)
 	if err != nil {
 		log.Fatal(err)

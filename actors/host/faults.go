@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"path"
+	"runtime"
 	"strings"
 	"time"
 
@@ -36,8 +37,19 @@ func (f *faults) report(value any, during string, who actors.Address) {
 	if !speak {
 		return
 	}
-	f.log.Error("panic", "during", during, "actor", f.name(who), "type", fmt.Sprintf("%T", value),
-		"stack", stack.OfPanic(), "more", skipped)
+	attrs := []any{"during", during, "actor", f.name(who), "type", fmt.Sprintf("%T", value)}
+	// Go's own errors have fixed texts, apart from numbers such as an index.
+	if cause, ok := value.(runtime.Error); ok && !strings.ContainsAny(cause.Error(), "0123456789") {
+		attrs = append(attrs, "cause", cause.Error())
+	}
+	f.log.Error("panic", append(attrs, "stack", stack.OfPanic(), "more", skipped)...)
+}
+
+// sumUpFaults logs how many lines have been left out since the last of each subject.
+func (h *Host) sumUpFaults() {
+	for s, skipped := range h.faults.lines.TakeSkipped() {
+		h.log.Warn("further lines were left out", "during", s.event, "kind", h.kindName(s.kind), "count", skipped)
+	}
 }
 
 // panicked counts and reports the panic of a Core. Its owner removes the actor.

@@ -100,7 +100,7 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 	h.pool = newPool(h)
 	h.losses.recent, h.watchdog.warned, h.watchdog.h = map[loss]*unlogged{}, map[*kind]time.Time{}, h
 	h.serverCalls = port.Limits{Name: "load", Workers: cfg.LoadWorkers, Queue: cfg.LoadQueue, Timeout: cfg.LoadTimeout}
-	h.calls = ports.Services.limits(port.Limits{Name: "call", Workers: cfg.LoadWorkers, Queue: cfg.LoadQueue, Timeout: cfg.LoadTimeout, App: true})
+	h.calls = ports.Services.open(port.Limits{Name: "call", Workers: cfg.LoadWorkers, Queue: cfg.LoadQueue, Timeout: cfg.LoadTimeout, App: true})
 	h.connectServer()
 	h.pulse = newPulse(h)
 	if err := h.register(specs); err != nil {

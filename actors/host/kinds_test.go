@@ -13,20 +13,6 @@ import (
 	"github.com/kith-nearby/kith/internal/actor/transit"
 )
 
-func TestOpen_PolicyThatNeverRestarts(t *testing.T) {
-	open := func(p Policy) error {
-		p.Restart, p.Window = Permanent, time.Minute
-		h, err := Open(Default(), Ports{}, []Spec{{Kind: toyKind, New: scripted(nil), Policy: p}}, nil, nil)
-		if err == nil {
-			closeHost(t, h)
-		}
-		return err
-	}
-	require.ErrorContains(t, open(Policy{}), "set MaxRestarts")
-	require.NoError(t, open(Policy{Escalate: func(error) {}}), "escalates the first failure")
-	require.NoError(t, open(Policy{Cooldown: time.Second}), "restarts after the cooldown")
-}
-
 func TestOpen_AHostAloneReservesNoKind(t *testing.T) {
 	h, err := Open(Default(), Ports{}, []Spec{{Kind: 1, Name: "counter", New: scripted(nil)}}, nil, nil)
 	require.NoError(t, err)

@@ -94,6 +94,8 @@ func (h *Host) logLoss(subject loss, u *unlogged) {
 		attrs = append(attrs, "actor", h.name(actors.Address{Kind: subject.kind, ID: u.id}))
 	}
 	switch {
+	case subject.why == noPort && !h.traits[subject.kind].Private:
+		attrs = append(attrs, "hint", "a Call needs a handler for exactly this type, and an address on another node a cluster")
 	case subject.why != boxFull || k == nil || k.traits.Private:
 	case k.lossless:
 		level = slog.LevelError

@@ -45,7 +45,7 @@ type lane struct {
 
 var (
 	errQueueFull = fmt.Errorf("I/O queue: %w", ErrBusy)
-	errNoAnswer  = errors.New("the I/O handler failed")
+	errNoAnswer  = errors.New("the handler panicked or gave no answer; see the log")
 )
 
 func newPool(h *Host) *pool {

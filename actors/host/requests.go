@@ -152,6 +152,8 @@ func (h *Host) reply(out *actors.Outbox, e *actors.Effect) (_ transit.Delivery, 
 		r = reply{err: refusal.Err}
 	}
 	switch q := h.asks.withdraw(e.Ask); {
+	case e.Ask == 0:
+		h.warnOfLateReply(out.Self)
 	case q == nil:
 		if !h.traits[out.Self.Kind].Fleeting && h.asks.foreign(e.Ask) {
 			h.lose(out.Self, e.Value, noQuestion)
@@ -163,4 +165,16 @@ func (h *Host) reply(out *actors.Outbox, e *actors.Effect) (_ transit.Delivery, 
 		h.respond(q, r)
 	}
 	return transit.Delivery{}, false
+}
+
+// warnOfLateReply follows a Reply without an asker. That is normal for a request that was only sent,
+// but probably a mistake while a caller waits. The wrappers of durable and room actors keep all questions.
+func (h *Host) warnOfLateReply(who actors.Address) {
+	wrapped := isDurable(h.placers[who.Kind]) || isDirectory(h.placers[who.Kind])
+	if wrapped || h.traits[who.Kind].Private || !h.asks.inHand(who) {
+		return
+	}
+	if skipped, speak := h.faults.lines.Allow(subject{"reply", who.Kind}, h.clock.now()); speak {
+		h.log.Warn("a reply reached nobody, while a caller waits; to answer in a later Step, keep out.Asker for out.Reply", "actor", h.name(who), "more", skipped)
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
@@ -18,11 +19,12 @@ var ErrNoService = errors.New("no service handles this request")
 
 // Services routes the requests of actors.Call by their concrete type, or else to the first
 // registered interface that they implement. The zero value is empty.
-// It must not be changed once a host uses it.
+// Register all handlers before Open.
 type Services struct {
 	byType     map[reflect.Type]service
 	interfaces []reflect.Type // those among the keys of byType, in order
 	tied       bool           // a handler has CallOptions.EndsWithActor
+	opened     atomic.Bool
 }
 
 // service has either cast or call.
@@ -53,7 +55,6 @@ func HandleCall[R, V any](s *Services, handle func(ctx context.Context, request 
 	if len(options) > 1 || handler.options.Timeout < 0 || handler.options.Workers < 0 {
 		panic(fmt.Sprintf("host: give the handler of %v one CallOptions, without negative values", reflect.TypeFor[R]()))
 	}
-	s.tied = s.tied || handler.options.EndsWithActor
 	s.add(reflect.TypeFor[R](), handler)
 }
 
@@ -65,13 +66,16 @@ func HandleCast[R any](s *Services, handle func(request R)) {
 }
 
 func (s *Services) add(request reflect.Type, handler service) {
+	if s.opened.Load() {
+		panic(fmt.Sprintf("host: register the handler of %v before Open", request))
+	}
 	if _, taken := s.byType[request]; taken {
 		panic(fmt.Sprintf("host: %v has two handlers", request))
 	}
 	if s.byType == nil {
 		s.byType = map[reflect.Type]service{}
 	}
-	handler.request = request
+	handler.request, s.tied = request, s.tied || handler.options.EndsWithActor
 	s.byType[request] = handler
 	if request.Kind() == reflect.Interface {
 		s.interfaces = append(s.interfaces, request)
@@ -96,12 +100,13 @@ func (s *Services) endsWithActor(request any) bool {
 	return s != nil && s.tied && s.find(request).options.EndsWithActor
 }
 
-// limits returns those of each handler for the calls of an application's actors.
-func (s *Services) limits(defaults port.Limits) map[reflect.Type]*port.Limits {
+// open ends the registration, and returns each handler's limits for the calls of an application's actors.
+func (s *Services) open(defaults port.Limits) map[reflect.Type]*port.Limits {
 	all := map[reflect.Type]*port.Limits{}
 	if s == nil {
 		return all
 	}
+	s.opened.Store(true)
 	for request, handler := range s.byType {
 		l := defaults
 		l.Timeout, l.Workers = cmp.Or(handler.options.Timeout, l.Timeout), cmp.Or(handler.options.Workers, l.Workers)

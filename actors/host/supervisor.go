@@ -45,25 +45,31 @@ type Policy struct {
 	// messages are refused. This also applies to Temporary actors.
 	MaxRestarts int
 	Window      time.Duration
-	// Cooldown is how long that actor stays stopped. 0 = until the host closes.
+	// Cooldown is how long that actor stays stopped. 0 = 30 s, or with Escalate until the host closes.
 	Cooldown time.Duration
 	// Escalate is told of it, and must not block. nil = nothing else is affected.
 	Escalate func(error)
 }
 
-// WithDefaults returns the policy that applies. If none of the durations and limits is set, they
-// are those of the zero value, and Restart defaults to Transient. Otherwise it defaults to
-// Temporary. Temporary alone has no limit.
+// WithDefaults returns the policy that applies. Restart defaults to Transient, and Window to a minute.
+// Unless Escalate or Cooldown says what follows a first failure, MaxRestarts defaults to 5. Without
+// Escalate, Cooldown defaults to 30 s. If no duration or limit is set, the backoff is 0.1 to 1 s,
+// and a Temporary actor has no limit.
 func (p Policy) WithDefaults() Policy {
-	limited := p.MaxRestarts != 0 || p.Backoff|p.MaxBackoff|p.Window|p.Cooldown != 0
-	if limited || p.Restart == Temporary {
-		p.Restart = cmp.Or(p.Restart, Temporary)
-		return p
+	if unset := p.MaxRestarts == 0 && p.Backoff|p.MaxBackoff|p.Window|p.Cooldown == 0; unset {
+		if p.Restart == Temporary && p.Escalate == nil {
+			return p
+		}
+		p.Backoff, p.MaxBackoff, p.MaxRestarts = 100*time.Millisecond, time.Second, defaultRestarts
 	}
-	p.Restart, p.Backoff, p.MaxBackoff = cmp.Or(p.Restart, Transient), 100*time.Millisecond, time.Second
-	p.MaxRestarts, p.Window, p.Cooldown = 5, time.Minute, 30*time.Second
+	p.Restart, p.Window = cmp.Or(p.Restart, Transient), cmp.Or(p.Window, time.Minute)
+	if p.Escalate == nil && p.Cooldown == 0 {
+		p.MaxRestarts, p.Cooldown = cmp.Or(p.MaxRestarts, defaultRestarts), 30*time.Second
+	}
 	return p
 }
+
+const defaultRestarts = 5
 
 func (p *Policy) validate() error {
 	switch {
@@ -71,10 +77,6 @@ func (p *Policy) validate() error {
 		return errors.New("the restart type must be Temporary, Transient or Permanent")
 	case p.MaxRestarts < 0 || min(p.Backoff, p.MaxBackoff, p.Window, p.Cooldown) < 0:
 		return errors.New("the policy has a negative value")
-	case p.Window == 0 && (p.Restart > Temporary || p.MaxRestarts > 0 || p.Escalate != nil):
-		return errors.New("the policy needs a Window in which to count failures")
-	case p.Restart > Temporary && p.MaxRestarts == 0 && p.Cooldown == 0 && p.Escalate == nil:
-		return errors.New("the policy would never restart an actor: set MaxRestarts")
 	}
 	return nil
 }

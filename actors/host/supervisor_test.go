@@ -81,7 +81,6 @@ func TestOpen_RejectsInvalidSpecs(t *testing.T) {
 		"broadcast":          {{New: toy, Placement: Sharded, Broadcast: true}},
 		"restart type":       {{New: toy, Policy: Policy{Restart: 4}}},
 		"negative":           {{New: toy, Policy: Policy{Backoff: -1}}},
-		"needs a Window":     {{New: toy, Policy: Policy{Restart: Permanent, MaxRestarts: 1}}},
 		"already registered": {{New: toy, Name: "a"}, {New: toy, Name: "b"}},
 	} {
 		_, err := Open(Default(), Ports{}, specs, nil, nil)
@@ -95,7 +94,9 @@ func TestPolicy_Defaults(t *testing.T) {
 	all.Restart = Permanent
 	require.Equal(t, all, Policy{Restart: Permanent}.WithDefaults())
 	require.Equal(t, Policy{Restart: Temporary}, Policy{Restart: Temporary}.WithDefaults())
-	require.Equal(t, Policy{Restart: Temporary, Window: time.Hour}, Policy{Window: time.Hour}.WithDefaults())
+	require.Equal(t, Policy{Restart: Transient, MaxRestarts: 5, Window: time.Hour, Cooldown: all.Cooldown}, Policy{Window: time.Hour}.WithDefaults())
+	require.Zero(t, Policy{Window: time.Hour, Escalate: func(error) {}}.WithDefaults().MaxRestarts, "it escalates the first failure")
+	require.Zero(t, Policy{Cooldown: time.Second}.WithDefaults().MaxRestarts, "it restarts after the cooldown")
 }
 
 func TestH20_RestartTypes(t *testing.T) {
@@ -154,7 +155,7 @@ func TestH20_ConstructorThatPanics(t *testing.T) {
 
 func TestH20_CrashLoopStopsOneActor(t *testing.T) {
 	inBothPlacements(t, func(t *testing.T, spec Spec) {
-		spec.Policy = Policy{MaxRestarts: 2, Window: time.Hour, Cooldown: time.Minute}
+		spec.Policy = Policy{Restart: Temporary, MaxRestarts: 2, Window: time.Hour, Cooldown: time.Minute}
 		h := openToys(t, spec, Ports{})
 		for range 100 {
 			h.Start(toyAddress(1), crash())

@@ -138,7 +138,7 @@ func (s *stage) take() (journal []string) {
 
 func (s *stage) specs(placement host.Placement) []host.Spec {
 	policy := func(r host.Restart, backoff time.Duration) host.Policy {
-		return host.Policy{Restart: r, Backoff: backoff, MaxRestarts: 2, Window: time.Minute}
+		return host.Policy{Restart: r, Backoff: backoff, MaxRestarts: 2, Window: time.Minute, Cooldown: 1000 * time.Hour}
 	}
 	badInit := policy(host.Transient, 0)
 	badInit.Init = func(actors.Core) actors.Message { panic("bad init") }

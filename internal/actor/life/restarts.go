@@ -154,7 +154,9 @@ func (s *Supervisor) Admit(who actors.Address, m actors.Message) (a Admission, o
 	if r.stopped {
 		return a, false
 	}
-	pending := !scheduled && s.AfterPanic && !s.SendersRestore
+	_, begins := m.(*actors.Begin)
+	replacesInit := s.SendersRestore || begins && s.Init == nil
+	pending := !scheduled && s.AfterPanic && !replacesInit
 	a = Admission{Restarted: true, Pending: pending, usesInit: scheduled || pending, previous: r.previous}
 	r.down, r.previous = false, nil
 	s.schedule(who, r, s.Window)

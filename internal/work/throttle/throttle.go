@@ -38,3 +38,16 @@ func (l *Lines[K]) Allow(key K, now time.Time) (skipped int, ok bool) {
 	*previous = line{last: now}
 	return skipped, true
 }
+
+// TakeSkipped returns the numbers of suppressed lines that Allow has not reported yet, and forgets them.
+func (l *Lines[K]) TakeSkipped() map[K]int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	all := map[K]int{}
+	for key, line := range l.seen {
+		if line.skipped > 0 {
+			all[key], line.skipped = line.skipped, 0
+		}
+	}
+	return all
+}
