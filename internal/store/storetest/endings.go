@@ -83,6 +83,23 @@ func testHideInAGap(t *testing.T, s *fixture, db store.Database) {
 	}
 }
 
+func testAreaInAGapLimitsAKeptShare(t *testing.T, s *fixture, db store.Database) {
+	const end = now + 1000
+	for kept, want := range map[model.Share]model.Share{
+		{Mode: presence.Exact, Until: end, Then: presence.None}: {Mode: presence.Area, Until: end, Then: presence.None},
+		{Mode: presence.None, Until: end, Then: presence.Exact}: {Mode: presence.None, Until: end, Then: presence.Area},
+		{Mode: presence.None}: {Mode: presence.None},
+	} {
+		a, b := s.user(t), s.user(t)
+		s.do(t, store.Befriend, a.ID, b.ID)
+		succeeds(t)(db.SetShare(t.Context(), a.ID, b.ID, kept.Mode, kept.Until, &kept.Then))
+		s.do(t, store.Separate, a.ID, b.ID)
+		_, err := db.SetShare(t.Context(), a.ID, b.ID, presence.Area, 0, nil)
+		require.ErrorIs(t, err, store.ErrNotFound)
+		require.Equal(t, want, s.do(t, store.Befriend, a.ID, b.ID).A.Mine)
+	}
+}
+
 func testRemovalsOfUsersLast(t *testing.T, s *fixture, db store.Database) {
 	ctx := t.Context()
 	histories := map[string]struct {

@@ -175,7 +175,12 @@ func (m *reference) restrictInGap(w way, mode presence.Mode, until presence.Mill
 	if !lasting || !bothExist || m.blocked[w.back()] {
 		return
 	}
-	if m.kept[w] == (model.Share{}) || mode == presence.None {
-		m.kept[w] = model.Share{Mode: mode}
+	kept := m.kept[w]
+	if mode == presence.None {
+		kept = model.Share{}
 	}
+	if kept.Mode = model.Tighter(kept.Mode, mode); kept.Until != 0 {
+		kept.Then = model.Tighter(kept.Then, mode)
+	}
+	m.kept[w] = kept
 }

@@ -119,10 +119,15 @@ func (l *loggedTx) restrictInGap(user, other presence.UserID, mode presence.Mode
 	if mode == presence.Exact || user == other {
 		return
 	}
+	update := "mode = excluded.mode, until = 0, then_mode = 0"
+	if mode == presence.Area { // it limits both phases of a kept share, and ends no hide
+		update = "mode = " + greatest("kept.mode", "excluded.mode") +
+			", then_mode = CASE WHEN kept.until = 0 THEN kept.then_mode ELSE " + greatest("kept.then_mode", "excluded.mode") + " END"
+	}
 	l.later(`INSERT INTO kept (user, friend, mode, until, then_mode)
 		SELECT a.id, b.id, CAST(?3 AS BIGINT), 0, 0 FROM user a CROSS JOIN user b WHERE a.id = ?1 AND b.id = ?2
 			AND NOT EXISTS (SELECT 1 FROM blocked WHERE user = ?2 AND other = ?1) AND (SELECT count(*) FROM kept WHERE user = ?1) < `+maxFriends+`
-		ON CONFLICT (user, friend) DO UPDATE SET mode = excluded.mode, until = 0, then_mode = 0 WHERE excluded.mode = 2`, int64(user), int64(other), int(mode))
+		ON CONFLICT (user, friend) DO UPDATE SET `+update, int64(user), int64(other), int(mode))
 }
 
 // queueRows writes the rows of a wave. PostgreSQL prepares the tables' constraints anew for each
