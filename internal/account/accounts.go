@@ -202,6 +202,9 @@ func (a *Accounts) setShare(ctx context.Context, user, friend presence.UserID, m
 		return a.publish(ctx, sharedWithAll(&u))
 	}
 	f, err := a.Store.SetShare(ctx, user, friend, mode, until, then)
+	if errors.Is(err, store.ErrNotFound) {
+		return ports.ErrNoFriendship
+	}
 	if err != nil {
 		return a.chosen(ctx, err)
 	}

@@ -173,6 +173,27 @@ func TestChoices_OverHTTPPrecedeTheNextFix(t *testing.T) {
 	})
 }
 
+func TestChoices_AShareWithSomebodyWhoIsNotAFriendGetsOneAnswer(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start().befriend("ana", "ben")
+		tw.befriend("ana", "cy")
+		tw.befriend("ben", "dan")
+		tw.choose("ben", msg{"type": "friend", "op": "remove", "user": "ana"})
+		tw.choose("cy", msg{"type": "friend", "op": "block", "user": "ana"})
+		hideFrom := func(user string) any {
+			return tw.as("ana", anyNode).choose(msg{"type": "share", "mode": "none", "user": user})["refused"]
+		}
+		want := hideFrom("ben")
+		require.Subset(t, want, msg{
+			"code":    "not_found",
+			"message": "You and this user are not friends. A restriction without an end applies if you become friends.",
+		})
+		for _, other := range []string{"cy", "dan", "nobody"} {
+			require.Equal(t, want, hideFrom(other), other)
+		}
+	})
+}
+
 func TestStill_WithAPositionShowsItWithItsAgeAndStoresNothing(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		tw.start().befriend("ana", "ben")

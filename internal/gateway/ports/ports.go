@@ -67,7 +67,7 @@ type Accounts interface {
 	SetCard(ctx context.Context, user presence.UserID, change model.CardChange) error
 	Friend(ctx context.Context, user presence.UserID, op FriendOp, other presence.PublicID) error
 	// Share sets the mode towards one friend, or towards everyone (friend ""). then
-	// follows until; nil = as is usual (model.NewShare).
+	// follows until; nil = as is usual (model.NewShare). ErrNoFriendship.
 	Share(ctx context.Context, user presence.UserID, friend presence.PublicID, mode presence.Mode, until presence.Millis, then *presence.Mode) error
 	// Me returns the user's own settings and people, with a page of the friends.
 	Me(ctx context.Context, user presence.UserID, cursor string) (Me, error)
