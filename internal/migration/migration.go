@@ -6,6 +6,7 @@
 //
 // Name an earlier release than your own only if its nodes can start on the result, and lose or
 // reveal nothing there: they ignore new tables, and leave new columns to their defaults.
+// They do not start without a table, column, view, trigger or function of their own schema.
 // The database records the highest declaration, which an older program compares with its own release.
 package migration
 

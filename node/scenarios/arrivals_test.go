@@ -99,7 +99,7 @@ func (r *schoolRun) listed(viewer string) (times []int64) {
 	return times
 }
 
-// database opens a connection that knows only what release 0.6 knows.
+// database opens a direct connection.
 func (r *schoolRun) database() *sql.DB {
 	driver, address := "sqlite", filepath.Join(r.cfg.Node.Data, "kith.db")+"?_busy_timeout=30000&_pragma=foreign_keys(1)"
 	if r.cfg.Store.Postgres() {
@@ -122,12 +122,6 @@ func (r *schoolRun) exec(statement string) {
 	defer db.Close()
 	_, err := db.Exec(statement)
 	require.NoError(r.t, err)
-}
-
-// runOutdatedNode makes the write with which a node of release 0.6 starts.
-func (r *schoolRun) runOutdatedNode() {
-	r.exec(fmt.Sprintf(`INSERT INTO counter (name, value) VALUES ('raised-sessions', %d)
-		ON CONFLICT (name) DO UPDATE SET value = CASE WHEN counter.value > %[1]d THEN counter.value ELSE %[1]d END`, r.now.now().Add(time.Minute).UnixMicro()))
 }
 
 func TestArrivals_AreListedAtEveryNode(t *testing.T) {
@@ -157,9 +151,6 @@ func TestArrivals_AreListedAtEveryNode(t *testing.T) {
 		r.ask("bob", http.MethodDelete, fmt.Sprintf("/v1/history?from=%d&to=%d", private, left), nil)
 		require.Equal(t, []int64{arrived, left}, r.listed("bob"))
 
-		r.runOutdatedNode()
-		require.NoError(t, r.nodes()[0].Store.DeleteHistory(t.Context(), r.id("bob"), presence.Millis(arrived), presence.Millis(arrived+1)))
-		require.Equal(t, []int64{left}, r.listed("ann"), "release 0.6 deletes only the history")
 		r.ask("bob", http.MethodDelete, "/v1/history?device=phone", nil)
 		require.Zero(t, r.stored())
 
@@ -331,7 +322,6 @@ func TestArrivals_AreDeleted(t *testing.T) {
 	}
 }
 
-// Only a run of release 0.6 makes events depend on history, which this server does not keep.
 func TestArrivals_SurviveARestartWithoutHistory(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		r := newSchoolRun(tw, func(c *config.Config) { c.History.Enabled = new(false) })
@@ -339,10 +329,6 @@ func TestArrivals_SurviveARestartWithoutHistory(t *testing.T) {
 		arrived := r.cross()
 		r.restart()
 		require.Equal(t, []int64{arrived}, r.listed("ann"))
-		r.runOutdatedNode()
-		require.Empty(t, r.listed("ann"))
-		r.later(10 * time.Minute)
-		require.Equal(t, []int64{r.cross()}, r.listed("ann"))
 	})
 }
 

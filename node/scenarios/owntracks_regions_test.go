@@ -2,7 +2,6 @@ package scenarios
 
 import (
 	"cmp"
-	"database/sql"
 	"fmt"
 	"maps"
 	"net/http"
@@ -12,8 +11,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/kith-nearby/kith/internal/node/database"
 )
 
 // The Android app compares each fix with its regions, and sends a transition before the location.
@@ -188,24 +185,6 @@ func TestOwnTracks_GetsTheRegionsAgainIfItLacksThem(t *testing.T) {
 			tw.later(step.after)
 			require.Equal(t, step.set, app.send(step.members, false), step.name)
 		}
-	})
-}
-
-func TestOwnTracks_RegionsOfRelease08GetUniqueNames(t *testing.T) {
-	onAFamily(t, func(t *testing.T, f *family) {
-		f.ask("bob", http.MethodPut, "/v1/me/places/dad", msg{"name": "Home", "lat": latNorth(6000), "lng": 13.4, "radius_m": 150})
-		f.phone.at(1800, msg{"vel": 5})
-		require.Equal(t, "left Home", f.after(15*time.Minute))
-		db, err := sql.Open("sqlite", database.File(&f.cfg)+"?_pragma=busy_timeout(30000)")
-		require.NoError(t, err)
-		defer db.Close()
-		_, err = db.Exec("UPDATE tracker_region SET state = json_remove(state, '$.numbered', '$.retried')")
-		require.NoError(t, err)
-
-		app := &regionApp{f.phone, false, map[string]string{"kith-0": "Home 150", "kith-1": "School 150", "kith-2": "Home 150"}}
-		app.send(msg{"_type": "transition", "t": "c", "event": "enter", "rid": "kith-2", "desc": "Home", "lat": latNorth(5835), "acc": 65}, true)
-		require.Equal(t, "arrived Home", f.after(2*time.Minute))
-		require.Equal(t, map[string]string{"kith-0": "Home (Kith 1) 150", "kith-1": "School (Kith 2) 150", "kith-2": "Home (Kith 3) 150"}, app.regions)
 	})
 }
 

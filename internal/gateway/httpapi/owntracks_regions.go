@@ -48,7 +48,7 @@ type sentRegions struct {
 	// a report again if it has not received the response.
 	Last     []int           `json:"last"`
 	Report   uint32          `json:"report"`
-	Numbered bool            `json:"numbered"` // the names are those of regionName; release 0.8 drops this member
+	Numbered bool            `json:"numbered"` // without it, release 0.11 renews the regions of places that share a name
 	Retried  presence.Millis `json:"retried"`  // see regionsRetry
 }
 
@@ -75,14 +75,6 @@ var regionNames = strings.NewReplacer(":", "：", "|", "｜", "+", "＋")
 // regionName is unique, also among the user's own regions, because iOS monitors only one region of each name.
 func regionName(place *model.OwnPlace, slot int) string {
 	return fmt.Sprintf("%s (Kith %d)", regionNames.Replace(place.Name), slot+1)
-}
-
-func namesCollide(places []model.OwnPlace) bool {
-	names := map[string]bool{}
-	for i := range places {
-		names[places[i].Name] = true
-	}
-	return len(names) < len(places)
 }
 
 // missedBy reports whether a location is certainly inside a region that was sent, but does not list it.
@@ -215,7 +207,7 @@ func (p *publicAPI) regionCommand(ctx context.Context, r *trackerReport, report 
 	}
 	var sent sentRegions
 	_ = json.Unmarshal([]byte(state), &sent) // a new device has no state
-	limit, renew := iosRegions, r.manual || !sent.Numbered && namesCollide(places) || now-renewed >= regionsRenewal || c.key != nil && c.key.Created > renewed
+	limit, renew := iosRegions, r.manual || now-renewed >= regionsRenewal || c.key != nil && c.key.Created > renewed
 	if android {
 		limit = model.MaxGeofences
 	}

@@ -23,7 +23,7 @@ const (
 
 // ArrivalStore keeps recent arrivals and departures, and each user's choice to show them.
 type ArrivalStore interface {
-	PlaceEvents(ctx context.Context, viewer presence.UserID, user presence.PublicID, from, to presence.Millis, limit int, rules store.AlertRules) (all []model.Alert, unverified presence.Millis, err error)
+	PlaceEvents(ctx context.Context, viewer presence.UserID, user presence.PublicID, from, to presence.Millis, limit int, rules store.AlertRules) ([]model.Alert, error)
 	DeletePlaceEvents(ctx context.Context, user presence.UserID, from, to presence.Millis, spared []presence.Millis, now presence.Millis) error
 	ExpirePlaceEvents(ctx context.Context, before presence.Millis) error
 	SharePlaceEvents(ctx context.Context, user presence.UserID, on bool, now presence.Millis) error
@@ -40,29 +40,21 @@ func (s Service) keptSince() presence.Millis {
 
 // Arrivals implements ports.Places. A page never ends between two events of the same time.
 func (s Service) Arrivals(ctx context.Context, viewer presence.UserID, user presence.PublicID, before presence.Millis) (all []model.Alert, more bool, err error) {
-	for {
-		some, unverified, err := s.Store.PlaceEvents(ctx, viewer, user, s.keptSince(), before, arrivalPage+1, s.rules())
-		if err != nil {
-			return nil, false, account.GatewayError(err)
-		}
-		for _, e := range some {
-			if e.TS < unverified { // release 0.6 deletes history without its events
-				if devices, err := s.devicesAt(ctx, &e); err != nil {
-					return nil, false, account.GatewayError(err)
-				} else if len(devices) == 0 {
-					continue
-				}
-			}
-			if len(all) >= arrivalPage && e.TS != all[len(all)-1].TS {
-				return all, true, nil
-			}
-			all = append(all, e)
-		}
-		if len(some) <= arrivalPage {
-			return all, false, nil
-		}
-		before = some[len(some)-1].TS
+	all, err = s.Store.PlaceEvents(ctx, viewer, user, s.keptSince(), before, arrivalPage+1, s.rules())
+	if err != nil {
+		return nil, false, account.GatewayError(err)
 	}
+	for i := arrivalPage; i < len(all); i++ {
+		if all[i].TS != all[i-1].TS {
+			return all[:i], true, nil
+		}
+	}
+	if len(all) <= arrivalPage {
+		return all, false, nil
+	}
+	// The page has grown by the events of its last time, so the store has not looked beyond them.
+	older, err := s.Store.PlaceEvents(ctx, viewer, user, s.keptSince(), all[len(all)-1].TS, 1, s.rules())
+	return all, len(older) > 0, account.GatewayError(err)
 }
 
 // devicesAt returns the devices that have a fix in history at the time of an event.
@@ -83,7 +75,7 @@ func (s Service) devicesAt(ctx context.Context, e *model.Alert) (devices []model
 func (s Service) DeleteArrivals(ctx context.Context, u store.UserRef, device model.DeviceID, from, to presence.Millis) error {
 	var spared []presence.Millis
 	for before, more := to, device != ""; more; {
-		some, _, err := s.Store.PlaceEvents(ctx, u.ID, u.Public, from, before, arrivalPage, s.rules())
+		some, err := s.Store.PlaceEvents(ctx, u.ID, u.Public, from, before, arrivalPage, s.rules())
 		if err != nil {
 			return err
 		}

@@ -14,7 +14,7 @@ import (
 
 func TestLoadKeepsArrivalsAndWhoMaySeeThem(t *testing.T) {
 	ctx, db := t.Context(), open(t, pgtest.URL(t), Options{})
-	from, raw := source(t)
+	from, _ := source(t)
 	const ann = 1
 	dan := newUser(t, from, "dan")
 	must(from.Do(ctx, store.Befriend, ann, dan, now))
@@ -27,15 +27,12 @@ func TestLoadKeepsArrivalsAndWhoMaySeeThem(t *testing.T) {
 			Kind: model.PlaceAlert, User: dan, Place: "gym", Rev: rev, On: arrives, TS: now + presence.Millis(i), Shares: model.ShareRev(rev), Everywhere: true,
 		}}, rules))
 	}
-	must(from.Raise(ctx, store.Sessions, 0))
-	must(raw.Exec("UPDATE counter SET value = ? WHERE name = 'raised-sessions'", int64(now)*1000)) // as release 0.6 does
 
 	must(db.Load(ctx, from, noProgress))
 	for viewer, want := range map[presence.UserID]int{ann: 1, dan: 2} {
-		events, unverified, err := db.PlaceEvents(ctx, viewer, "dan", 0, math.MaxInt64, 10, rules)
+		events, err := db.PlaceEvents(ctx, viewer, "dan", 0, math.MaxInt64, 10, rules)
 		require.NoError(t, err)
 		require.Len(t, events, want)
 		require.Equal(t, model.Alert{Kind: model.PlaceAlert, User: "dan", Place: "gym", Name: "Gym", TS: now + 1}, events[0])
-		require.Equal(t, now+model.Ahead, unverified)
 	}
 }

@@ -13,11 +13,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/pressly/goose/v3"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/migration"
 	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/internal/catalog"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 )
 
@@ -44,6 +46,23 @@ func openInBackground(ctx context.Context, address string, log *slog.Logger) <-c
 // future returns a context in which a schema has one more migration.
 func future(ctx context.Context, s schema, oldest migration.Release) context.Context {
 	return migration.WithFuture(ctx, s.name, migration.File{Name: "future", SQL: fmt.Sprintf("-- Oldest release: %v\nCREATE TABLE %s_future (id bigint PRIMARY KEY)", oldest, s.name)})
+}
+
+// A node refuses a newer schema that lacks one of its own objects.
+func TestMigrationsKeepTheObjectsOfThePreviousRelease(t *testing.T) {
+	t.Parallel()
+	address := pgtest.URL(t)
+	objectsAt := func(version int) []catalog.Object {
+		createSchema(t, address, int64(version))
+		rows := must(connect(t, address, "").Query(t.Context(), definedObjects))
+		return must(pgx.CollectRows(rows, func(row pgx.CollectableRow) (o catalog.Object, err error) {
+			err = row.Scan(&o.Kind, &o.Table, &o.Name, &o.Shape, &o.Create)
+			return o, err
+		}))
+	}
+	previous := objectsAt(previousVersion)
+	require.NotEmpty(t, previous)
+	require.Empty(t, catalog.Compare(previous, objectsAt(len(storeSchema.series(t.Context()).Files)), true))
 }
 
 func TestFirstSchemaIsMigrated(t *testing.T) {

@@ -15,6 +15,12 @@ func (r *reapplier) greetingSteps() []step {
 		closed, "SELECT c.id FROM main.conversation c JOIN old_conversation o USING (id) WHERE o.listed = 0 AND o.twin = '' AND c.twin <> ''",
 		r.exec("UPDATE conversation SET twin = '' WHERE id = ?"),
 	}, {
+		// A migration has made these rows from a request, so their ids differ in each database.
+		"", `SELECT c.user, c.id FROM main.conversation c JOIN main.conversation t ON t.id = c.twin
+			WHERE t.sent = 1 AND t.handle = '' AND c.listed <> 0 AND c.accepted = 0 AND c.expires > :now
+			AND c.id NOT IN (SELECT id FROM old_conversation) AND NOT EXISTS (SELECT 1 FROM main.request WHERE asker = c.other AND asked = c.user)`,
+		closeGreeting,
+	}, {
 		// The greeting still waits in the backup, but the friendship that followed it has ended since.
 		closed, `SELECT c.user, c.id FROM main.conversation c JOIN old_conversation o USING (id)
 			JOIN same_user a ON a.id = c.user JOIN same_user b ON b.id = c.other

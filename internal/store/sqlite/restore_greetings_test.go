@@ -67,6 +67,24 @@ func TestRestore_KeepsGreetingsAndReportsButNoWithdrawnOnes(t *testing.T) {
 	require.Equal(t, "1, 1, ", s.list("SELECT count(*) FROM request UNION ALL SELECT count(*) FROM report UNION ALL SELECT pools FROM member_pool"))
 }
 
+// The migration gives such a greeting other ids in the backup than in the replaced database.
+func TestRestore_AppliesTheDeclineOfAGreetingWithoutAConversation(t *testing.T) {
+	t.Parallel()
+	s, now := newSite(t, "ann", "bob", "cat"), presence.Millis(time.Now().UnixMilli())
+	for _, sender := range []presence.PublicID{"bob", "cat"} {
+		opening := greeting.Opening{Own: greeting.Profile{Name: string(sender)}}
+		s.ok(s.SendGreeting(s.ctx, store.Encounter{User: s.id(sender), Other: s.id("ann"), ID: "id", Now: now}, opening, store.DeliverRequest))
+	}
+	s.execute("DELETE FROM conversation; UPDATE request SET recorded = 0")
+	backup := s.backup()
+	s.ok(downgrade(s.ctx, openRaw(t, backup), 48))
+	s.do(store.Decline, "ann", "bob")
+	s.ok(s.Close())
+	s.ok(Restore(s.ctx, backup, s.file, RestoreOptions{Aside: backup + ".replaced", Now: time.Now()}))
+	s.reopen()
+	require.Equal(t, "cat", s.list("SELECT name FROM conversation WHERE listed = 1"))
+}
+
 func TestRestore_KeepsRefusalsOfIntroductions(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "ann", "bob", "cat", "dan", "eve")

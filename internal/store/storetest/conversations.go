@@ -42,7 +42,7 @@ type talk struct {
 func testConversations(t *testing.T, s *fixture, db store.Database) {
 	for name, run := range map[string]func(*testing.T, talk){
 		"Replies": testReplies, "Unanswered": testUnansweredLookAlike, "SecondID": testSecondIDIsAnotherPerson, "Withdrawal": testGreetingWithdrawal,
-		"GreetingBack": testGreetingBack, "Earlier": testRequestsOfEarlierReleases, "Suspension": testSuspendedSenders, "Erasure": testErasedAuthors,
+		"GreetingBack": testGreetingBack, "Suspension": testSuspendedSenders, "Erasure": testErasedAuthors,
 		"Expiry": testConversationExpiry, "Reports": testReports, "TimedMatches": testTimedMatches, "MatchEnd": testMatchEnd, "UnnamedPool": testUnnamedPool,
 		"RequestID": testRequestID, "KnownMatches": testKnownMatches,
 		"ReplyEvents": testReplyEvents, "OptInIdentity": testOptInIdentity, "OptInShares": testOptInShares, "PoolRemoval": testPoolRemoval,
@@ -203,17 +203,6 @@ func testGreetingBack(t *testing.T, s talk) {
 	s.do(t, store.Request, a.ID, b.ID)
 	s.send(b, a, "id", "yes")
 	require.Equal(t, []string{"accepted yes", "accepted >yes"}, slices.Concat(s.shows(a), s.shows(b)))
-}
-
-// store.Greet writes only the request, as an earlier release does.
-func testRequestsOfEarlierReleases(t *testing.T, s talk) {
-	a, b := s.user(t), s.user(t)
-	s.do(t, store.Greet, a.ID, b.ID)
-	received := s.greetings(b)
-	require.Equal(t, received, s.greetings(b))
-	require.Empty(t, s.shows(a), "it would reveal the delivery")
-	s.says(b, received[0].ID, "hello")
-	require.Equal(t, []string{"open > hello", "open  >hello"}, slices.Concat(s.shows(a), s.shows(b)))
 }
 
 func testSuspendedSenders(t *testing.T, s talk) {

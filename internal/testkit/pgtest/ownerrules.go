@@ -51,7 +51,7 @@ var uncheckedTables = strings.Fields(`secret lease push_allowance kith_version s
 var ownerRules = map[string]rule{
 	"user": {insert: owners("name_lock(r.public)"), update: owners(user("r.id")), delete: exclusive, unlockedColumns: "seen session"},
 	"counter": {needs: "CASE WHEN r.name = 'rev' THEN " + turn +
-		" WHEN r.name NOT LIKE 'raised-%' AND r.name NOT IN ('outdated-until', 'unlisted') THEN " + exclusive + " END"},
+		" WHEN r.name NOT LIKE 'raised-%' AND r.name <> 'unlisted' THEN " + exclusive + " END"},
 	"erased_id":  {needs: exclusive},
 	"erasing":    {needs: exclusive, unlockedDelete: true},
 	"change_log": {needs: exclusive, insert: turn, unlockedDelete: true, unlockedColumns: "body revoked erased"},

@@ -34,7 +34,7 @@ func (c *conversation) pending() bool { return c.twin != "" && !c.Accepted() }
 
 const (
 	twinOf = "(SELECT t.id FROM conversation t WHERE t.id = c.twin AND t.twin = c.id)"
-	// isAccepted also covers an acceptance by release 0.9, which only makes the friendship.
+	// isAccepted also covers a friendship that begins after the row of greeting has expired, and so is no match.
 	isAccepted = "(c.accepted = 1 OR " + twinOf + " IS NOT NULL AND (SELECT 1 FROM friendship WHERE user = c.user AND friend = c.other) IS NOT NULL)"
 	isWithheld = "coalesce((SELECT suspended FROM user WHERE id = c.partner), 0) <> 0"
 
@@ -164,9 +164,6 @@ func isReceived(c *conversation) bool { return !c.Sent && !c.Accepted() }
 // ListGreetings returns up to limit of a user's greetings whose ordinal is below before, newest first.
 // It omits what a suspended user has written.
 func (db *DB) ListGreetings(ctx context.Context, user presence.UserID, before int64, limit int, now presence.Millis) ([]greeting.Greeting, error) {
-	if err := db.recordRequests(ctx, user, now); err != nil {
-		return nil, err
-	}
 	var rows []*conversation
 	err := db.readBatch(ctx, readConversations(&rows, user, now,
 		"c.listed = 1 AND c.ordinal < ?3 AND (c.sent = 1 OR NOT "+isWithheld+") ORDER BY c.ordinal DESC LIMIT ?4", before, limit))
@@ -213,72 +210,14 @@ func (db *DB) FindAcquaintance(ctx context.Context, id presence.UserID, public p
 	return 0, g, store.ErrNotFound
 }
 
-// recordBatch is how many requests one transaction of recordRequests enters.
-const recordBatch = 100
-
-// recordRequests enters the open requests that greetings through release 0.9 have made to a user.
-// The sender's side is listed only after an answer, or it would reveal that the greeting was delivered.
-func (db *DB) recordRequests(ctx context.Context, user presence.UserID, now presence.Millis) error {
-	for {
-		senders, err := readColumn[presence.UserID](ctx, db, "SELECT asker FROM request WHERE asked = ? AND stranger <> 0 AND recorded = 0 ORDER BY id LIMIT ?", int64(user), recordBatch)
-		if err != nil || len(senders) == 0 {
-			return err
-		}
-		err = db.submit(ctx, &member{scope: ofUsers(append(senders, user)...), revs: new(1), do: func(ctx context.Context, tx *loggedTx) error {
-			for _, sender := range senders {
-				p := pairOf(store.Encounter{User: sender, Other: user, Now: now})
-				p.ctx, p.tx = ctx, tx
-				if err := p.recordRequest(); err != nil {
-					return err
-				}
-			}
-			return nil
-		}})
-		if err != nil {
-			return err
-		}
-	}
-}
-
-// recordRequest enters a's request to b, unless another call has.
-func (p *pair) recordRequest() error {
-	var open bool
-	var first greeting.Opening
-	var expires presence.Millis
-	read := Statement{
-		`SELECT true, coalesce(g.name, ''), coalesce(g.text, ''), coalesce(g.expires, ?3) FROM request r
-		LEFT JOIN greeting g ON g.asker = ?1 AND g.asked = ?2 AND g.state = 1 WHERE r.asker = ?1 AND r.asked = ?2 AND r.stranger <> 0 AND r.recorded = 0`,
-		p.ids(int64(p.now + greetingRetention)),
-		[]any{&open, &first.Own.Name, &first.Text, &expires},
-	}
-	if err := read.run(p.ctx, p.tx); err != nil || !open {
-		return err
-	}
-	mine, _, err := p.readConversations()
-	if err != nil {
-		return err
-	}
-	if p.tx.later(markRecorded, p.ids()...); mine.pending(true) != nil {
-		return nil
-	}
-	sent, received := p.newSent(first, expires-greetingRetention), p.newReceived(first, expires-greetingRetention)
-	sent.listed, sent.twin, received.twin = false, received.ID, sent.ID
-	sent.outside, received.outside = true, true // the opt-ins of that time are not known
-	p.insertConversation(sent)
-	p.insertConversation(received)
-	return nil
-}
-
-const markRecorded = "UPDATE request SET recorded = 1 WHERE asker = ? AND asked = ?"
-
 // newSent returns a's side of a greeting to b.
-func (p *pair) newSent(o greeting.Opening, at presence.Millis) *conversation {
-	g := greeting.Greeting{ID: greeting.NewID(), Sent: true, Profile: o.Seen, Messages: []greeting.Message{{Mine: true, Text: o.Text, TS: at}}}
+func (p *pair) newSent(o greeting.Opening) *conversation {
+	g := greeting.Greeting{ID: greeting.NewID(), Sent: true, Profile: o.Seen, Messages: []greeting.Message{{Mine: true, Text: o.Text, TS: p.now}}}
 	return &conversation{Greeting: g, user: p.a.ID, other: p.b.ID, listed: true, outside: o.Outside}
 }
 
 // newReceived returns b's side of a greeting from a.
-func (p *pair) newReceived(o greeting.Opening, at presence.Millis) *conversation {
-	g := greeting.Greeting{ID: greeting.NewID(), Profile: o.Own, Messages: []greeting.Message{{Text: o.Text, TS: at}}}
+func (p *pair) newReceived(o greeting.Opening) *conversation {
+	g := greeting.Greeting{ID: greeting.NewID(), Profile: o.Own, Messages: []greeting.Message{{Text: o.Text, TS: p.now}}}
 	return &conversation{Greeting: g, user: p.b.ID, other: p.a.ID, listed: true, answered: true}
 }

@@ -26,7 +26,7 @@ func TestS10_ARemovalOutlastsItsChoice(t *testing.T) {
 		c.ok(c.db.Do(ctx, store.Befriend, ann, bob, 1))
 		c.ok(c.db.Do(ctx, store.Remove, ann, bob, 1))
 		// This is how release 0.11 records an ending.
-		c.exec(fmt.Sprintf("INSERT INTO choice VALUES (%d, 'ended %d', '', 1, 0, 1, %[2]d)", uint64(cyd), uint64(ann)))
+		c.exec(fmt.Sprintf(`INSERT INTO choice ("user", subject, key, protective, late, made, other) VALUES (%d, 'ended %d', '', 1, 0, 1, %[2]d)`, uint64(cyd), uint64(ann)))
 		c.exec(fmt.Sprint("UPDATE choice SET made = ", time.Now().Add(-721*time.Hour).UnixMicro()))
 		c.ok(c.db.TrimChanges(ctx, time.Hour))
 		require.Zero(t, c.count("choice"))

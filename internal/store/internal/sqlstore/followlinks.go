@@ -56,7 +56,7 @@ func (db *DB) WatchLink(ctx context.Context, room presence.RoomID, g store.NewGu
 		where, arg = visitedBy, g.Token[:]
 	}
 	err = db.inRoom(ctx, ofUsers(), where, arg, now, func(r *roomTx) error {
-		// Release 0.6 suspends a user without ending the links.
+		// A link can be created just after a suspension has ended the others.
 		if _, err := activeUser(r.ctx, r.tx, r.room.Owner); err != nil {
 			return err
 		}

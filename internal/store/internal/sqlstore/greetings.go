@@ -66,9 +66,6 @@ const modeAt = "CASE WHEN until <> 0 AND until <= ?3 THEN then_mode ELSE mode EN
 
 // SendGreeting implements store.Greetings. It lists the greeting for the sender, delivered or not.
 func (db *DB) SendGreeting(ctx context.Context, e store.Encounter, o greeting.Opening, d store.Delivery) (change store.Change, err error) {
-	if err := db.recordRequests(ctx, e.User, e.Now); err != nil { // the greeting may answer one of them
-		return change, err
-	}
 	var used int
 	var counted, closed bool
 	p, handle := pairOf(e), handleOf(e.ID)
@@ -113,7 +110,7 @@ func (p *pair) greet(o greeting.Opening, handle string, d store.Delivery, reques
 		return greeting.ErrFull
 	}
 	// A new request has the id of the greeting that b has from a already, or else of this one.
-	delivered := p.newReceived(o, p.now)
+	delivered := p.newReceived(o)
 	p.greetingIDs.OfA = presence.PublicID(delivered.ID)
 	if earlier := mine.pending(true); earlier != nil {
 		p.greetingIDs.OfA = presence.PublicID(earlier.twin)
@@ -131,7 +128,8 @@ func (p *pair) greet(o greeting.Opening, handle string, d store.Delivery, reques
 		return p.listGreeting(mine, o, handle, nil)
 	}
 	p.keepGreeting(quiet)
-	p.tx.later(markRecorded, p.ids()...)
+	// Release 0.11 adds a conversation for a request without this mark.
+	p.tx.later("UPDATE request SET recorded = 1 WHERE asker = ? AND asked = ?", p.ids()...)
 	if p.published {
 		p.publishStranger(&store.StrangerEvent{Kind: store.GreetingEvents, Text: o.Text})
 	}
@@ -156,7 +154,7 @@ func (p *pair) listGreeting(mine conversations, o greeting.Opening, handle strin
 		return c.handle == handle && c.listed && (received == nil || !c.Accepted())
 	})
 	if sent == nil {
-		sent = p.newSent(o, p.now)
+		sent = p.newSent(o)
 		sent.handle = handle
 		p.insertConversation(sent)
 	}
@@ -208,7 +206,7 @@ func (p *pair) closeAttributed() error {
 	return p.closeConversations(func(c *conversation) bool { return c.Accepted() || asked && !c.Sent })
 }
 
-// Greeted implements store.Greetings. A greeting through a node of release 0.5 has only a request.
+// Greeted implements store.Greetings.
 func (db *DB) Greeted(ctx context.Context, id presence.UserID, from presence.PublicID) (presence.UserID, model.Greeting, error) {
 	type received struct {
 		from presence.UserID
@@ -216,7 +214,7 @@ func (db *DB) Greeted(ctx context.Context, id presence.UserID, from presence.Pub
 	}
 	r, err := lookUpOne(ctx, db, func(r *received) []any { return []any{&r.from, &r.Name, &r.Text} },
 		`SELECT u.id, coalesce(g.name, ''), coalesce(g.text, '') FROM user u LEFT JOIN greeting g ON g.asker = u.id AND g.asked = ?1
-		WHERE u.public = ?2 AND (g.state <> 0 OR EXISTS (SELECT 1 FROM request WHERE asker = u.id AND asked = ?1 AND stranger <> 0)
-			OR EXISTS (SELECT 1 FROM stranger_block WHERE user = ?1 AND id = ?3))`, int64(id), string(from), handleOf(string(from)))
+		WHERE u.public = ?2 AND (g.state <> 0 OR EXISTS (SELECT 1 FROM stranger_block WHERE user = ?1 AND id = ?3))`,
+		int64(id), string(from), handleOf(string(from)))
 	return r.from, r.Greeting, err
 }

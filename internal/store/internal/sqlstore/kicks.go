@@ -107,7 +107,7 @@ func (r *roomTx) removeMessages(author presence.PublicID) (bool, error) {
 	return n > 0, err
 }
 
-// liftBan also deletes the messages that release 0.6 or a restore has left, and the ban has hidden.
+// liftBan also deletes the messages that a restore has left, and the ban has hidden.
 func (r *roomTx) liftBan(who presence.PublicID) error {
 	if _, err := r.removeMessages(who); err != nil {
 		return err

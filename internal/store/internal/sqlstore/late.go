@@ -72,9 +72,9 @@ func (c *choice) context() context.Context {
 
 // pastChoice is a row of the table choice.
 type pastChoice struct {
-	key              string
-	protective, late bool // for the end of an SOS, late holds choice.idle
-	made             int64
+	key                    string
+	protective, late, idle bool
+	made                   int64
 }
 
 // admit compares the choice with the recorded ones. It returns fence.ErrRepeated, fence.ErrReplaced
@@ -87,8 +87,8 @@ func (c *choice) admit(ctx context.Context, tx Tx) error {
 		return nil
 	}
 	var all []pastChoice
-	l, reads := loggedOf(tx), []Query{collect(&all, func(p *pastChoice) []any { return []any{&p.key, &p.protective, &p.late, &p.made} },
-		"SELECT key, protective = 1, late = 1, made FROM choice WHERE user = ? AND subject = ?", int64(c.user), c.subject())}
+	l, reads := loggedOf(tx), []Query{collect(&all, func(p *pastChoice) []any { return []any{&p.key, &p.protective, &p.late, &p.idle, &p.made} },
+		"SELECT key, protective = 1, late = 1, idle_at = made, made FROM choice WHERE user = ? AND subject = ?", int64(c.user), c.subject())}
 	if l.db.dialect.Owners {
 		reads = append(reads, l.db.readClock())
 	}
@@ -108,7 +108,7 @@ func (c *choice) admit(ctx context.Context, tx Tx) error {
 		// The user has not cancelled an SOS that only another client knew of. A command that was
 		// abandoned and has no key may be from the same client.
 		mayBeSameClient := known || stale && stated.Key == ""
-		if c.isIdleEnd(p) && !mayBeSameClient {
+		if p.idle && !mayBeSameClient {
 			continue
 		}
 		maybeLater := later
@@ -151,9 +151,6 @@ func (c *choice) contradicts(p pastChoice) bool {
 	return p.protective != c.protective
 }
 
-// isIdleEnd reports whether p has ended an SOS that was not on.
-func (c *choice) isIdleEnd(p pastChoice) bool { return c.topic == sosTopic && !p.protective && p.late }
-
 // laterKey orders two keys of the form CLIENT#NUMBER with the same client. Times cannot order
 // the choices of one client, because each is dated later by its delay in the network.
 func laterKey(a, b string) (later, known bool) {
@@ -171,18 +168,19 @@ func (c *choice) record(tx Tx) {
 	if !logged || c.made == 0 || c.late && key == "" && !c.protective {
 		return
 	}
-	late := c.late
-	if c.topic == sosTopic {
-		late = c.idle
+	var idleAt int64
+	if c.idle {
+		idleAt = c.made
 	}
 	if key != "" {
 		l.later(`DELETE FROM choice WHERE user = ?1 AND subject = ?2 AND key <> '' AND (made, key) <= (SELECT made, key FROM choice
 			WHERE user = ?1 AND subject = ?2 AND key <> '' ORDER BY made DESC, key DESC LIMIT 1 OFFSET `+strconv.Itoa(maxChoices-1)+")", int64(c.user), c.subject())
 	}
-	l.later(`INSERT INTO choice (user, subject, key, protective, late, made, other) VALUES (?, ?, ?, ?, ?, ?, nullif(CAST(? AS BIGINT), 0))
+	l.later(`INSERT INTO choice (user, subject, key, protective, late, made, idle_at, other) VALUES (?, ?, ?, ?, ?, ?, ?, nullif(CAST(? AS BIGINT), 0))
 		ON CONFLICT (user, subject, key, protective) DO UPDATE SET
+		idle_at = CASE WHEN excluded.made < choice.made THEN choice.idle_at ELSE excluded.idle_at END,
 		late = CASE WHEN excluded.made < choice.made THEN choice.late ELSE excluded.late END, made = `+greatest("choice.made", "excluded.made"),
-		int64(c.user), c.subject(), key, bit(c.protective), bit(late), c.made, int64(c.other))
+		int64(c.user), c.subject(), key, bit(c.protective), bit(c.late), c.made, idleAt, int64(c.other))
 }
 
 // decide is admit followed by record.

@@ -433,11 +433,6 @@ func (p *pair) block(as way) (out store.Outcome) {
 	case p.blocks != 0:
 		return out
 	}
-	if p.wasAsked >= blindly && !p.known.greeted && as == knowing { // a greeting through release 0.5
-		p.known.greeted = true
-		p.tx.later("INSERT INTO greeting (asker, asked, state, expires) VALUES (?2, ?1, 1, ?3) ON CONFLICT (asker, asked) DO UPDATE SET state = 1",
-			p.ids(int64(p.now+greetingRetention))...)
-	}
 	since := p.now
 	if p.friends {
 		out, since = p.end(store.Block), 0 // b must not meet as a stranger who was a friend a moment ago

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// stillPending is false after a restore, and after a crossing that release 0.5 has recorded.
+	// stillPending is false after a restore, and if it began before the last recorded crossing.
 	stillPending = "pending > ts AND side <> 0"
 	// pendingBatch users share a turn. With a single writer, they hold up account changes.
 	pendingBatch, singleWriterBatch = 128, 16

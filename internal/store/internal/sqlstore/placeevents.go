@@ -33,8 +33,7 @@ type eventAccess struct {
 	since    presence.Millis
 }
 
-// readEventAccess returns ErrNotFound unless user is the viewer or a friend. It relies on the revisions
-// of shares and friendships, which release 0.6 maintains too.
+// readEventAccess returns ErrNotFound unless user is the viewer or a friend.
 func readEventAccess(ctx context.Context, tx Tx, viewer presence.UserID, user presence.PublicID, rules store.AlertRules) (eventAccess, error) {
 	u, err := byPublic(ctx, tx, user)
 	if err != nil || u.ID == viewer {
@@ -61,9 +60,7 @@ func readEventAccess(ctx context.Context, tx Tx, viewer presence.UserID, user pr
 // PlaceEvents returns a user's arrivals and departures with from <= TS < to that the viewer may see,
 // newest first: limit of them, and any others of the last one's time. It returns ErrNotFound unless
 // the user is the viewer or a friend.
-//
-// A node of release 0.6 may have deleted the history of the events before unverified.
-func (db *DB) PlaceEvents(ctx context.Context, viewer presence.UserID, user presence.PublicID, from, to presence.Millis, limit int, rules store.AlertRules) (all []model.Alert, unverified presence.Millis, err error) {
+func (db *DB) PlaceEvents(ctx context.Context, viewer presence.UserID, user presence.PublicID, from, to presence.Millis, limit int, rules store.AlertRules) (all []model.Alert, err error) {
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
 		all = nil
 		access, err := readEventAccess(ctx, tx, viewer, user, rules)
@@ -76,10 +73,9 @@ func (db *DB) PlaceEvents(ctx context.Context, viewer presence.UserID, user pres
 			return []any{&e.TS, &e.On, &e.Place, &e.Name}
 		}, "SELECT ts, arrived = 1, place, (SELECT name FROM geofence g WHERE g.user = a.user AND g.id = a.place)"+visible+
 			" AND ts >= coalesce((SELECT ts"+visible+" ORDER BY ts DESC LIMIT 1 OFFSET ?7), ?2) ORDER BY ts DESC, arrived DESC, rev DESC",
-			int64(access.user), int64(max(from, access.since)), int64(to), int64(access.afterRev), int64(viewer), "%"+idList(viewer)+"%", limit-1),
-			Query{"SELECT value / 1000 + ? FROM counter WHERE name = 'outdated-until'", []any{int64(model.Ahead)}, func(row Row) error { return row.Scan(&unverified) }})
+			int64(access.user), int64(max(from, access.since)), int64(to), int64(access.afterRev), int64(viewer), "%"+idList(viewer)+"%", limit-1))
 	})
-	return all, unverified, err
+	return all, err
 }
 
 // DeletePlaceEvents deletes a user's events with from <= TS < to, except those at the spared times.

@@ -74,17 +74,17 @@ func TestStrangerProfiles_AreInOrder(t *testing.T) {
 		ctx, e := t.Context(), store.Encounter{User: c.newUser("ann"), Other: c.newUser("bob"), ID: "id", Now: 77}
 		c.optIn(e.User, 11, model.MeetingChange{Until: 99})
 		c.optIn(e.User, 51, model.MeetingChange{})
-		for i, card := range []string{"a", "a", "b"} {
+		for i, card := range []string{"a", "a", "b", "c"} {
 			c.optIn(e.Other, presence.Millis(11+10*i), model.MeetingChange{Until: 99, Card: &card})
 		}
-		c.exec("UPDATE meeting SET was_card = card, card = 'c', chosen = 41 WHERE card = 'b'; UPDATE meeting SET looked = 0") // by release 0.6
+		c.exec("UPDATE meeting SET looked = 0") // as the sweep does
 		_, err := c.db.BlockStranger(ctx, e, "", nil)
 		require.NoError(t, err)
 		all, looked, blocked, err := c.db.(interface {
 			StrangerProfiles(context.Context, store.Encounter) ([]model.Meeting, presence.Millis, presence.Millis, error)
 		}).StrangerProfiles(ctx, e)
 		require.NoError(t, err)
-		require.Equal(t, []model.Meeting{{Until: 10, Pool: "\n"}, {Until: 30, Card: "a"}, {Until: 41, Card: "b"}, {Until: 99, Card: "c"}}, all)
+		require.Equal(t, []model.Meeting{{Until: 10, Pool: "\n"}, {Until: 30, Card: "a"}, {Until: 40, Card: "b"}, {Until: 99, Card: "c"}}, all)
 		require.Equal(t, []presence.Millis{50, 77}, []presence.Millis{looked, blocked})
 	})
 }
@@ -110,7 +110,7 @@ func TestKick_KeepsMessagesAway(t *testing.T) {
 		c.exec(fmt.Sprintf("INSERT INTO room_message VALUES (%d, 2, %d, 'bob', '', 1, NULL, NULL, NULL)", uint64(room.Key), uint64(bob)))
 		stored, err := kept.RoomMessages(ctx, room.Key)
 		require.NoError(t, err)
-		require.Equal(t, all[:1], stored, "a late write by release 0.6")
+		require.Equal(t, all[:1], stored, "as a restore leaves it")
 		ok(c.db.Invite(ctx, "r", ann, store.Invite{}, now))
 		ok(c.db.Join(ctx, "r", bob, &store.Secret{}, now))
 		require.Equal(t, 1, c.count("room_message"), "after a new invite")

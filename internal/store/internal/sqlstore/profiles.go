@@ -65,9 +65,6 @@ func (db *DB) StrangerProfiles(ctx context.Context, e store.Encounter) (all []mo
 			return err
 		}
 		if m.Until != 0 {
-			if m.was.Until = m.chosen; !sameProfile(m.was, m.Meeting) { // release 0.6 keeps only this one
-				all = append(all, m.was)
-			}
 			all = append(all, m.Meeting)
 		}
 		return tx.QueryRowContext(ctx, `SELECT coalesce((SELECT looked FROM meeting WHERE user = ?1 AND looked <> 0),

@@ -26,7 +26,7 @@ func (p *pair) exchangedMessages() (all []greeting.Message, err error) {
 	for _, c := range mine {
 		all = append(all, c.Messages...)
 	}
-	// The text of a greeting through release 0.9 may be in no conversation, and so may that of a repeated one.
+	// The text of a repeated greeting may be in no conversation.
 	var last greeting.Message
 	read := Statement{"SELECT text, expires - ?3 FROM greeting WHERE asker = ?2 AND asked = ?1 AND state <> 0", p.ids(int64(greetingRetention)), []any{&last.Text, &last.TS}}
 	if err := read.run(p.ctx, p.tx); err != nil {

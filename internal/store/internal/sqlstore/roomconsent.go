@@ -11,8 +11,8 @@ import (
 )
 
 // The owner of a room that a scoped key has created starts hidden. A join ends that hide, but never
-// one that the owner chose, so it is recorded as a choice with the key presetHide. It counts only
-// while it is the only record: release 0.7 does not know it, and adds the owner's choices beside it.
+// one that the owner chose, so it is recorded as a choice with the key presetHide. The owner's own
+// choice deletes that record.
 const presetHide = "preset hide"
 
 func (r *roomTx) positionSubject() string {
@@ -38,8 +38,7 @@ func (r *roomTx) forgetPresetHide(user presence.UserID) error {
 
 // endPresetHide follows the join of a hidden member. A late join reveals nothing.
 func (r *roomTx) endPresetHide(caller context.Context, user presence.UserID) error {
-	preset, err := r.count("SELECT count(*) FROM (SELECT min(key) AS lowest, max(key) AS highest FROM choice WHERE user = ?1 AND subject = ?2) c WHERE lowest = ?3 AND highest = ?3",
-		int64(user), r.positionSubject(), presetHide)
+	preset, err := r.count("SELECT count(*) FROM choice WHERE user = ? AND subject = ? AND key = ?", int64(user), r.positionSubject(), presetHide)
 	if err != nil || preset == 0 {
 		return err
 	}

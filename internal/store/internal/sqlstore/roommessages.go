@@ -8,8 +8,8 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// RoomMessages implements store.KeptRooms. It omits the messages of banned authors, which release 0.6
-// and a restore do not delete.
+// RoomMessages implements store.KeptRooms. It omits the messages of banned authors, which a restore
+// does not delete.
 func (db *DB) RoomMessages(ctx context.Context, key model.RoomKey) (all []*presence.RoomMessage, err error) {
 	banned := map[string]bool{}
 	err = db.readBatch(ctx, Query{

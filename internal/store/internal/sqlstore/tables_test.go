@@ -139,7 +139,7 @@ const everyTable = `INSERT INTO secret VALUES ('a', 'b'); INSERT INTO lease (nam
 	INSERT INTO match_share VALUES (:v, 1, 9999999999999, 1), (1, :v, 9999999999999, 1); INSERT INTO member_pool VALUES (:v, 'victim');
 	INSERT INTO report VALUES ('a', 9999999999999); INSERT INTO report_party VALUES ('a', 0, 1, '{}'), ('a', 1, :v, 'victim');
 	INSERT INTO stranger_block VALUES (:v, 'a', 3, 'a', 'victim', 1, 0, 0), (2, 'a', :v, 'a', 'alias', 1, 0, 1); INSERT INTO stranger_quota VALUES (:v, 'a', 9999999999999);
-	INSERT INTO choice VALUES (:v, 'share', 'victim', 1, 0, 9999999999999999, NULL), (1, 'share :v', '', 1, 0, 9999999999999999, :v);
+	INSERT INTO choice VALUES (:v, 'share', 'victim', 1, 0, 9999999999999999, NULL, 0), (1, 'share :v', '', 1, 0, 9999999999999999, :v, 0);
 	INSERT INTO unfriending VALUES (:v, 3), (3, :v);
 	INSERT INTO place VALUES (:v, 0, 0, 0, 0, 0, 0, 0); INSERT INTO lookout VALUES (:v, 0, 0, 0, 0); INSERT INTO meeting ("user", until, name) VALUES (:v, 1, 'victim');
 	INSERT INTO former_profile VALUES (:v, 9999999999999, 'victim', 'victim', 'victim');
