@@ -19,8 +19,8 @@ type compactCommand struct{ source }
 
 // Help shows examples.
 func (compactCommand) Help() string {
-	return `Nodes do this work in the background. The command does it at once: it converts the table
-of an earlier release, packs all fresh fixes, archives the days that history.archive_after
+	return `Nodes do this work in the background. The command does it at once: it converts the history
+of kith move, packs all fresh fixes, archives the days that history.archive_after
 allows, and removes deleted fixes from the archive. Nodes may run. After an interruption,
 the command or a node continues the work.
 

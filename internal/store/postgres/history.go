@@ -25,7 +25,7 @@ type HistoryOptions struct {
 	ArchiveAfter time.Duration
 }
 
-// history keeps fixes in tiers: old_history, history_fresh, history_pack and the archive.
+// history keeps fixes in tiers: history_fresh, history_pack and the archive.
 // Rows only move towards the archive, and enter a tier before they leave the previous one.
 // Reading or deleting in that order therefore misses nothing.
 type history struct {
@@ -137,7 +137,7 @@ func (e expiry) hides(r *row, revision int64) bool {
 
 // HistoryStatus says how far the background work on history is behind.
 type HistoryStatus struct {
-	Converting bool          // the table of an earlier release is in use or being converted
+	Converting bool          // old_history is not converted yet
 	Unpacked   time.Duration // since the oldest partition of fresh fixes was opened
 	Unarchived int           // objects that are due to be written
 	Deleting   time.Duration // the age of the oldest deletion that the archive does not reflect

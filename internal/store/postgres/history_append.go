@@ -112,7 +112,7 @@ func (t *tx) noteDisplaced(rows []row) identities {
 	return added
 }
 
-// findStored returns those displaced rows that are stored at their stamp or in old_history.
+// findStored returns those displaced rows that are stored at their stamp.
 // A device's clock is ahead when the stamp is in the future, so this does not reach the
 // archive unless an append has been delayed beyond the end of that day.
 func (h *history) findStored(ctx context.Context, displaced []row) (identities, error) {
@@ -126,7 +126,7 @@ func (h *history) findStored(ctx context.Context, displaced []row) (identities, 
 		}
 	}
 	if phase(h.phase.Load()) != converted {
-		if err := h.findOld(ctx, displaced, stored); err != nil {
+		if err := h.awaitConversion(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -148,7 +148,7 @@ func (h *history) findStored(ctx context.Context, displaced []row) (identities, 
 	}), "COMMIT"))
 	for _, s := range archived {
 		if err == nil {
-			err = h.scan(ctx, s, converted, h.step, func(r *row) bool {
+			err = h.scan(ctx, s, h.step, func(r *row) bool {
 				note(r)
 				return true
 			})

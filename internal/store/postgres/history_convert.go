@@ -3,13 +3,28 @@ package postgres
 import (
 	"context"
 	"time"
+
+	"github.com/kith-nearby/kith/presence"
 )
 
 // endConversion replaces the view, so that a dump with an older snapshot fails instead of finding the table empty (G9).
 const endConversion = "TRUNCATE old_history; DROP VIEW history;" + createNotice +
 	"; UPDATE store_history SET phase = 2, next_user = 0, next_stamp = 0, next_seq = 0, next_device = ''"
 
-// convert moves the table of schema 2 into packs.
+// awaitConversion must precede each read or deletion of history, since none of them covers old_history.
+// A node calls it before it serves. A command leaves it to the first use, so that history.url can
+// still be set after Load, and Load can be repeated.
+func (h *history) awaitConversion(ctx context.Context) error {
+	var logged time.Time
+	return h.convert(ctx, func(_ string, fixes int) {
+		if time.Since(logged) > remindInterval {
+			logged = time.Now()
+			h.main.o.Logger.Info("history: converting", "fixes", fixes)
+		}
+	})
+}
+
+// convert moves old_history into packs.
 func (h *history) convert(ctx context.Context, progress Progress) error {
 	p, _, err := h.readPhase(ctx, 0)
 	if err != nil || p == converted {
@@ -90,15 +105,25 @@ func (h *history) convertStep(ctx context.Context) (n int, more bool, err error)
 
 // readNextOld reads the rows of the next step, and one more.
 func (h *history) readNextOld(ctx context.Context, rows *[]row) error {
-	return h.withOld(ctx, func(old *tx) error {
+	return h.main.use(ctx, h.main.pool, transact(planned(func(t *tx) error {
 		var user, stamp, seq int64
 		var device string
-		old.scan("SELECT next_user, next_stamp, next_seq, next_device FROM store_history", nil, &user, &stamp, &seq, &device)
-		if err := old.flush(); err != nil {
+		t.scan("SELECT next_user, next_stamp, next_seq, next_device FROM store_history", nil, &user, &stamp, &seq, &device)
+		if err := t.flush(); err != nil {
 			return err
 		}
-		old.eachOld(`FROM old_history WHERE ("user", stamp, seq, device) >= ($1, $2, $3, $4) ORDER BY "user", stamp, seq, device LIMIT $5`,
-			args{user, stamp, seq, device, h.step + 1}, rows)
+		var r row
+		f, next := &r.Fix, args{user, stamp, seq, device, h.step + 1}
+		t.each(`SELECT "user", device, ts, seq, CASE WHEN sent THEN stamp ELSE 0 END, lat, lng, coalesce(accuracy, 'NaN'), coalesce(altitude, 'NaN'),
+			coalesce(speed, 'NaN'), coalesce(heading, 'NaN'), coalesce(battery, 'NaN'), mock
+			FROM old_history WHERE ("user", stamp, seq, device) >= ($1, $2, $3, $4) ORDER BY "user", stamp, seq, device LIMIT $5`, next, args{
+			&user, (*string)(&r.Device), (*int64)(&f.TS), &seq, (*int64)(&f.Sent), &f.At.Lat, &f.At.Lng,
+			&f.Accuracy, &f.Altitude, &f.Speed, &f.Heading, &f.Battery, &f.Mock,
+		}, func() error {
+			r.User, f.Seq = presence.UserID(user), uint64(seq)
+			*rows = append(*rows, r)
+			return nil
+		})
 		return nil
-	})
+	}), "COMMIT"))
 }

@@ -32,7 +32,7 @@ const insertTombstone = spanParameters + `INSERT INTO history_deletion SELECT $1
 
 // delete visits the tiers in the order in which rows move, and a few partitions at a time.
 func (h *history) delete(ctx context.Context, whole span) error {
-	if err := h.deleteOld(ctx, whole); err != nil {
+	if err := h.awaitConversion(ctx); err != nil {
 		return err
 	}
 	for s := whole; ; s = (span{s.user, s.last + 1, whole.last}) {
@@ -153,13 +153,15 @@ func (db *DB) eraseLoop() {
 	})
 }
 
-// Prune implements store.History. It hides all older rows at once and removes whole days.
-// limit and the result apply only to the table of an earlier release.
+// Prune implements store.History. It hides all older rows at once and removes whole days, without counting them.
 func (db *DB) Prune(ctx context.Context, before presence.Millis, limit int) (int, error) {
 	if limit <= 0 {
 		return 0, ctx.Err()
 	}
 	h, day := db.history, dayOf(before)
+	if err := h.awaitConversion(ctx); err != nil {
+		return 0, err
+	}
 	if err := h.move(ctx, func(t *tx) error {
 		t.exec("UPDATE history_state SET expiry = $1, expiry_revision = nextval('history_revision')", int64(before))
 		t.exec(cancelUploads("day < $1"), day)
@@ -189,5 +191,5 @@ func (db *DB) Prune(ctx context.Context, before presence.Millis, limit int) (int
 			}
 		}
 	}
-	return h.pruneOld(ctx, before, limit)
+	return 0, nil
 }

@@ -27,7 +27,7 @@ func (db *DB) DeleteDeviceHistory(ctx context.Context, user presence.UserID, dev
 		return ctx.Err()
 	}
 	h, rest, name := db.history, span{user, from, to - 1}, string(device)
-	if _, err := h.deleteOldRows(ctx, `"user" = $1 AND ts BETWEEN $2 AND $3 AND device = $4`, append(rest.args()[:3], name), math.MaxInt); err != nil {
+	if err := h.awaitConversion(ctx); err != nil {
 		return err
 	}
 	if err := h.move(ctx, func(t *tx) error { return t.deleteFresh(rest, &name) }); err != nil {

@@ -18,6 +18,9 @@ func (db *DB) ForgetProblems(ctx context.Context, problems []ArchiveProblem) (ke
 	if err := h.own(ctx); err != nil {
 		return nil, err
 	}
+	if err := h.awaitConversion(ctx); err != nil {
+		return nil, err
+	}
 	var lost, redundant []string
 	for _, p := range problems {
 		switch p.Kind {
@@ -128,7 +131,7 @@ func (h *history) covers(ctx context.Context, rows []row) (bool, error) {
 	if len(lacking) == 0 {
 		return true, nil
 	}
-	err := h.scan(ctx, s, phase(h.phase.Load()), h.step, func(r *row) bool {
+	err := h.scan(ctx, s, h.step, func(r *row) bool {
 		delete(lacking, fix{identityOf(r), r.Fix.At})
 		return len(lacking) > 0
 	})

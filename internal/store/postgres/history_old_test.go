@@ -33,16 +33,22 @@ func (db *DB) appendOld(ctx context.Context, batches []*model.Batch) error {
 	}, "COMMIT"))
 }
 
-func TestNewFixesJoinTheOldTableDuringTheConversion(t *testing.T) {
+func TestTheOldTableIsConvertedBeforeHistoryIsUsed(t *testing.T) {
 	t.Parallel()
-	w := newWalkers(t, unconverted(t, pgtest.URL(t)), 2)
-	w.addWith(w.db.appendOld, 50)
-	w.add(50)
-	w.requireAll()
-	require.Equal(t, 100, w.count("old_history"))
-	require.True(t, must(w.db.HistoryStatus(t.Context())).Converting)
-
-	require.NoError(t, w.db.PackHistory(t.Context(), false, silent))
-	w.requireAll()
-	require.Zero(t, w.count("old_history"))
+	for name, use := range map[string]func(w *walkers, address string){
+		"ByANode":    func(w *walkers, address string) { open(w.t, address, Options{Wait: true}) },
+		"ByAQuery":   func(w *walkers, _ string) { w.requireAll() },
+		"ByAnAppend": func(w *walkers, _ string) { w.add(50) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			address := pgtest.URL(t)
+			w := newWalkers(t, unconverted(t, address), 2)
+			w.addWith(w.db.appendOld, 50)
+			require.True(t, must(open(t, address, Options{}).HistoryStatus(t.Context())).Converting, "a command that needs no history")
+			use(w, address)
+			require.Zero(t, w.count("old_history"))
+			w.requireAll()
+		})
+	}
 }

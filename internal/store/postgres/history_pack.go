@@ -16,7 +16,7 @@ import (
 // Progress receives a step of background work, such as "packing", and the fixes done in it.
 type Progress func(step string, fixes int)
 
-// PackHistory converts the table of an earlier release, and packs the fixes that arrived
+// PackHistory converts old_history, and packs the fixes that arrived
 // before the current hour, or all of them. It continues where an interrupted call has
 // stopped, and several processes may run it at once.
 func (db *DB) PackHistory(ctx context.Context, all bool, progress Progress) error {

@@ -34,7 +34,12 @@ func (db *DB) Query(ctx context.Context, q store.HistoryQuery) (page store.Histo
 	if err != nil || !exists || q.Until() <= s.first {
 		return page, err
 	}
-	err = db.history.scan(ctx, s, p, limit+1, func(r *row) bool {
+	if p != converted {
+		if err := db.history.awaitConversion(ctx); err != nil {
+			return page, err
+		}
+	}
+	err = db.history.scan(ctx, s, limit+1, func(r *row) bool {
 		switch {
 		case after != nil && compareRows(r, after) <= 0:
 		case len(page.Rows) == limit:
@@ -58,10 +63,10 @@ type window struct {
 	want    int
 	objects int // the most that it may cover
 
-	old, fresh, packed []row
-	displaced          identities // hide copies in fresh
-	expiry             expiry
-	archived           []object
+	fresh, packed []row
+	displaced     identities // hide copies in fresh
+	expiry        expiry
+	archived      []object
 }
 
 // object is an entry of the catalog, with the deletions that it does not reflect.
@@ -85,10 +90,10 @@ func (o *object) hides(r *row, e *expiry) bool {
 }
 
 // scan calls each with the rows of a span in order, until it returns false. The caller expects to need want rows.
-func (h *history) scan(ctx context.Context, s span, p phase, want int, each func(*row) bool) error {
+func (h *history) scan(ctx context.Context, s span, want int, each func(*row) bool) error {
 	for objects, misses := 1, 0; ; objects = min(2*objects, maxObjects) {
 		w := window{span: s, want: want, objects: objects, displaced: identities{}}
-		rows, err := h.readWindow(ctx, &w, p)
+		rows, err := h.readWindow(ctx, &w)
 		if mayBeReplaced(err) && misses < 3 {
 			misses++
 			continue
@@ -111,12 +116,7 @@ func (h *history) scan(ctx context.Context, s span, p phase, want int, each func
 	}
 }
 
-func (h *history) readWindow(ctx context.Context, w *window, p phase) ([]row, error) {
-	if p != converted {
-		if err := h.readOld(ctx, w); err != nil {
-			return nil, err
-		}
-	}
+func (h *history) readWindow(ctx context.Context, w *window) ([]row, error) {
 	if err := h.readTables(ctx, w); err != nil {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func (h *history) readWindow(ctx context.Context, w *window, p phase) ([]row, er
 		return nil, err
 	}
 	fresh := slices.DeleteFunc(w.fresh, func(r row) bool { return !isDisplaced(r) && w.displaced[identityOf(&r)] })
-	rows := slices.Concat(archived, w.packed, w.old, fresh) // earlier copies first
+	rows := slices.Concat(archived, w.packed, fresh) // earlier copies first
 	return ordered(slices.DeleteFunc(rows, func(r row) bool { return !w.holds(&r) })), nil
 }
 

@@ -50,7 +50,7 @@ type tiered struct {
 	mu      sync.Mutex
 	r       *rand.Rand
 	changes int
-	old     bool // appends go to the table of schema 2, until the first move
+	old     bool // appends go to the table of schema 2, until anything converts it
 }
 
 func (*tiered) Partitioned() {}
@@ -79,23 +79,39 @@ func (s *tiered) Append(ctx context.Context, batches []*model.Batch) error {
 	return s.DB.Append(ctx, batches)
 }
 
+// endOld precedes a call that converts the table of schema 2.
+func (s *tiered) endOld() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.old = false
+}
+
+func (s *tiered) Erase(ctx context.Context, user presence.UserID) (store.Erased, error) {
+	s.endOld()
+	return s.DB.Erase(ctx, user)
+}
+
 func (s *tiered) Prune(ctx context.Context, before presence.Millis, limit int) (int, error) {
 	s.before(ctx, true)
+	s.endOld()
 	return s.DB.Prune(ctx, before, limit)
 }
 
 func (s *tiered) DeleteHistory(ctx context.Context, user presence.UserID, from, to presence.Millis) error {
 	s.before(ctx, true)
+	s.endOld()
 	return s.DB.DeleteHistory(ctx, user, from, to)
 }
 
 func (s *tiered) DeleteDeviceHistory(ctx context.Context, user presence.UserID, device model.DeviceID, from, to presence.Millis) error {
 	s.before(ctx, true)
+	s.endOld()
 	return s.DB.DeleteDeviceHistory(ctx, user, device, from, to)
 }
 
 func (s *tiered) Query(ctx context.Context, q store.HistoryQuery) (store.HistoryPage, error) {
 	s.before(ctx, false)
+	s.endOld()
 	return s.DB.Query(ctx, q)
 }
 
@@ -139,7 +155,6 @@ func TestContract_Tiers(t *testing.T) {
 		open func(*testing.T) *DB
 		move func(context.Context, *DB, *rand.Rand) error
 	}{
-		"Old":                 {old, nil},
 		"Packed":              {plain, func(ctx context.Context, db *DB, _ *rand.Rand) error { return db.PackHistory(ctx, true, silent) }},
 		"ArchivedOnOwnServer": {apart, func(ctx context.Context, db *DB, _ *rand.Rand) error { return compact(ctx, db) }},
 		"Converting": {old, func(ctx context.Context, db *DB, r *rand.Rand) error {
@@ -156,8 +171,8 @@ func TestContract_Tiers(t *testing.T) {
 			return err
 		}},
 	} {
-		if (name == "Old" || name == "Packed") && os.Getenv("KITH_SOAK") == "" {
-			continue // Converting and TestPoolerContract pass through both states
+		if name == "Packed" && os.Getenv("KITH_SOAK") == "" {
+			continue // Converting and TestPoolerContract pass through that state
 		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

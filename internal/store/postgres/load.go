@@ -52,7 +52,7 @@ const loadChunk, loadChunkBytes = 10_000, 32 << 20
 // Load copies all of a source into a database without users, reads it back and compares
 // checksums. It uses one transaction, so it can be repeated after any failure. progress
 // is called with the step, such as "copying history", and the rows done in it.
-// History is loaded into old_history, from which PackHistory converts it.
+// History is loaded into old_history, and converted before its first use.
 func (db *DB) Load(ctx context.Context, from Source, progress func(step string, rows int)) (Loaded, error) {
 	l := loader{from: from, progress: progress}
 	if err := db.history.read(ctx, scanOnly("SELECT EXISTS (SELECT FROM history_erased)", nil, &l.erased)); err != nil {

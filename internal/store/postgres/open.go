@@ -27,8 +27,8 @@ type Options struct {
 	// Logger receives failures of background work. Default: none.
 	Logger *slog.Logger
 	// Wait makes Open retry until the server accepts writes, ctx ends or an error is permanent.
-	// It also lets a migration wait for its locks without a limit. As befits a node, Open then
-	// refuses a role that lacks a privilege, and Ping reports one that is revoked later.
+	// It also lets a migration wait for its locks without a limit. As befits a node, Open then converts
+	// old_history and refuses a role that lacks a privilege, and Ping reports one that is revoked later.
 	Wait bool
 	// History says where history is stored.
 	History HistoryOptions
@@ -107,6 +107,9 @@ func Open(ctx context.Context, address string, o Options) (*DB, error) {
 	}
 	if err == nil {
 		err = db.checkSchemas(ctx)
+	}
+	if err == nil && o.Wait {
+		err = db.await(ctx, db.history.awaitConversion)
 	}
 	if err != nil {
 		_ = db.Close()
