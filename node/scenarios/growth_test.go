@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -27,6 +28,7 @@ var growthCrowds = []growthCrowd{
 	{"accounts", 100, accountsCrowd},
 	{"busy room", 100, busyRoom},
 	{"festival", 2400, festivalCrowd},
+	{"friends", 30, friendsCrowd},
 	{"lingering", 300, lingerCrowd},
 	{"links", 100, linksCrowd},
 	{"quiet room", 100, quietRoom},
@@ -50,6 +52,8 @@ type operation struct {
 	undo func()
 	// recipients divides the bytes and messages of an operation that must tell every peer; 0 = it need not.
 	recipients int
+	// parts divides all counts of an operation whose job is to change so many things; 0 = it is not.
+	parts int
 	// exempt is a count that may grow, because the result lists the crowd.
 	exempt string
 }
@@ -142,6 +146,7 @@ func (g *growth) measure(all []operation) map[string]float64 {
 				if op.recipients > 0 && (name == clientBytes || name == actorMessages) {
 					cost /= float64(op.recipients)
 				}
+				cost /= float64(max(op.parts, 1))
 				if name != op.exempt && (round == 0 || cost < costs[what]) {
 					costs[what] = cost
 				}
@@ -227,6 +232,10 @@ func accountsCrowd(g *growth, size int) []operation {
 			undo: func() { succeeds(msg{"type": "sos", "on": false}); g.wait(10 * time.Second); bob.seen = nil },
 		},
 		{name: "an invite for a new user", do: func(int) { g.redeem(browser.invite(`{"name":"Dora"}`), 201) }},
+		{name: "a backend's invite for a new user", do: func(round int) {
+			status, _ := g.call(http.MethodPost, fmt.Sprintf("/v1/users/New%d/invites", round), nodetest.Key, msg{})
+			require.Equal(g.t, http.StatusCreated, status)
+		}},
 		{name: "an invite with an introduction", do: func(int) {
 			require.Contains(g.t, g.redeem(browser.invite(`{"name":"Dora","introduce":["fred"]}`), 201).ok(http.MethodGet, "/v1/me", nil), `"asked":[{"user":"fred"`)
 		}},
@@ -250,4 +259,24 @@ func accountsCrowd(g *growth, size int) []operation {
 		{name: "the own history", do: func(int) { require.Contains(g.t, g.ask("alice", http.MethodGet, "/v1/history", nil), "13.4") }},
 		{name: "a report over HTTP", do: func(round int) { g.as("carol", anyNode).at(float64(100 * round)); friends("near") }},
 	}
+}
+
+// friendsCrowd has one user who is online, and a friend of all others.
+func friendsCrowd(g *growth, size int) []operation {
+	g.populate(size)
+	_, err := g.node.Store.ImportFriends(g.t.Context(), func(yield func(store.Pair, error) bool) {
+		for i := 0; i < size && yield(store.Pair{A: "alice", B: presence.PublicID(crowdUser(i))}, nil); i++ {
+		}
+	}, presence.Millis(g.now.now().UnixMilli()), nil)
+	require.NoError(g.t, err)
+	g.user("alice").at(0)
+	choose := func(on bool) int {
+		g.ask("alice", http.MethodPut, "/v1/me/alerts", msg{"near": on, "battery": on})
+		return strings.Count(g.ask("alice", http.MethodGet, "/v1/me/alerts", nil), `"user"`)
+	}
+	return []operation{{
+		name: "alerts about all friends", parts: size,
+		do:   func(int) { require.Equal(g.t, size, choose(true)) },
+		undo: func() { require.Zero(g.t, choose(false)) },
+	}}
 }

@@ -46,8 +46,9 @@ func (db *DB) SimilarUsers(ctx context.Context, ids []presence.PublicID) (map[pr
 		wanted.add(string(id), strings.ToLower(string(id))) // the database's locale may fold I differently
 	}
 	similar := map[presence.PublicID]presence.PublicID{}
+	// SQLite uses the index on lower(public) only for a value without a type affinity, which || removes.
 	return similar, db.readBatch(ctx, Query{
-		db.withBatch("wanted TEXT", "folded TEXT") + `SELECT wanted, coalesce((SELECT public FROM user WHERE lower(public) = folded ORDER BY created, id LIMIT 1), '')
+		db.withBatch("wanted TEXT", "folded TEXT") + `SELECT wanted, coalesce((SELECT public FROM user WHERE lower(public) = folded || '' ORDER BY created, id LIMIT 1), '')
 			FROM batch WHERE NOT EXISTS (SELECT 1 FROM user WHERE public = wanted)`,
 		[]any{wanted.json()},
 		func(row Row) error {

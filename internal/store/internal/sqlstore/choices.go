@@ -16,32 +16,61 @@ import (
 func (db *DB) Choose(ctx context.Context, user presence.UserID, c model.AlertChoice) error {
 	return db.change(ctx, ofUsers(user).searching(userNamed, string(c.Friend)), func(ctx context.Context, tx Tx) error {
 		var friend presence.UserID
-		var was model.AlertChoice
-		if err := tx.QueryRowContext(ctx, `SELECT u.id, coalesce(c.near, 0) = 1, coalesce(c.battery, 0) = 1
-			FROM user u JOIN friendship f ON f.user = ?1 AND f.friend = u.id LEFT JOIN alert_choice c ON c.user = ?1 AND c.friend = u.id
-			WHERE u.public = ?2`, int64(user), string(c.Friend)).Scan(&friend, &was.Near, &was.Battery); err != nil {
+		if err := tx.QueryRowContext(ctx, "SELECT u.id FROM user u JOIN friendship f ON f.user = ?1 AND f.friend = u.id WHERE u.public = ?2",
+			int64(user), string(c.Friend)).Scan(&friend); err != nil {
 			return found(err)
 		}
 		if err := need(tx, ofUsers(friend)); err != nil {
 			return err
 		}
-		// Turning an alert off clears its state.
-		write := `INSERT INTO alert_choice (user, friend, near, places, silent, battery) VALUES (?1, ?2, ?3, ?4, ?5, ?6)
-			ON CONFLICT (user, friend) DO UPDATE SET near = ?3, places = ?4, silent = ?5, battery = ?6, is_near = alert_choice.is_near * ?3,
-				is_low = alert_choice.is_low * ?6, seen = alert_choice.seen * ?5, due = alert_choice.due * ?5`
-		args := []any{int64(user), int64(friend), bit(c.Near), bit(c.Places), bit(c.Silent), bit(c.Battery)}
-		if c == (model.AlertChoice{Friend: c.Friend}) {
-			write, args = "DELETE FROM alert_choice WHERE user = ?1 AND friend = ?2", args[:2]
-		}
-		_, err := tx.ExecContext(ctx, write, args...)
-		if err == nil && c.Near != was.Near {
+		nearChanged, err := db.chooseAbout(ctx, tx, user, []presence.UserID{friend}, c)
+		if err == nil && nearChanged {
 			_, err = changeWatchlist(ctx, tx, user)
-		}
-		if err == nil && c.Battery != was.Battery {
-			_, err = changeWatchlist(ctx, tx, friend)
 		}
 		return err
 	})
+}
+
+// chooseAbout stores a choice about those of others who are the user's friends, and changes their
+// watchlists. If it reports that Near has changed, the caller must change the user's.
+func (db *DB) chooseAbout(ctx context.Context, tx Tx, user presence.UserID, others []presence.UserID, c model.AlertChoice) (nearChanged bool, err error) {
+	type previous struct {
+		friend        presence.UserID
+		near, battery bool
+	}
+	var ids, friends batch
+	for _, id := range others {
+		ids.add(int64(id))
+	}
+	var all []previous
+	err = ScanAll(ctx, tx, func(rows *sql.Rows) error {
+		var p previous
+		err := rows.Scan(&p.friend, &p.near, &p.battery)
+		all = append(all, p)
+		friends.add(int64(p.friend))
+		return err
+	}, db.withBatch("b")+`SELECT b, coalesce((SELECT near FROM alert_choice WHERE user = ?2 AND friend = b), 0) = 1,
+			coalesce((SELECT battery FROM alert_choice WHERE user = ?2 AND friend = b), 0) = 1
+		FROM batch WHERE (SELECT 1 FROM friendship WHERE user = ?2 AND friend = b) IS NOT NULL`, ids.json(), int64(user))
+	if err != nil || len(all) == 0 {
+		return false, err
+	}
+	// Turning an alert off clears its state.
+	write := `INSERT INTO alert_choice (user, friend, near, places, silent, battery)
+		SELECT CAST(?2 AS BIGINT), b, CAST(?3 AS BIGINT), CAST(?4 AS BIGINT), CAST(?5 AS BIGINT), CAST(?6 AS BIGINT) FROM batch WHERE true
+		ON CONFLICT (user, friend) DO UPDATE SET near = ?3, places = ?4, silent = ?5, battery = ?6, is_near = alert_choice.is_near * ?3,
+			is_low = alert_choice.is_low * ?6, seen = alert_choice.seen * ?5, due = alert_choice.due * ?5`
+	args := []any{friends.json(), int64(user), bit(c.Near), bit(c.Places), bit(c.Silent), bit(c.Battery)}
+	if c == (model.AlertChoice{Friend: c.Friend}) {
+		write, args = "DELETE FROM alert_choice WHERE user = ?2 AND friend "+db.among("SELECT b FROM batch"), args[:2]
+	}
+	_, err = tx.ExecContext(ctx, db.withBatch("b")+write, args...)
+	for _, was := range all {
+		if nearChanged = nearChanged || c.Near != was.near; err == nil && c.Battery != was.battery {
+			_, err = changeWatchlist(ctx, tx, was.friend)
+		}
+	}
+	return nearChanged, err
 }
 
 // Choices implements store.AlertChoices.

@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -17,8 +18,8 @@ func (db *DB) DefaultChoice(ctx context.Context, user presence.UserID) (model.Al
 		"SELECT near = 1, places = 1, silent = 1, battery = 1 FROM alert_default WHERE user = ?", int64(user))
 }
 
-// ChooseForAll implements store.AlertDefaults. Each friend takes a change of its own, so that
-// many friends do not hold up other accounts.
+// ChooseForAll implements store.AlertDefaults. It changes the friends in parts, so that many do
+// not hold up other accounts.
 func (db *DB) ChooseForAll(ctx context.Context, user presence.UserID, c model.AlertChoice) error {
 	if err := db.update(ctx, ofUsers(user), execOnly(
 		`INSERT INTO alert_default (user, near, places, silent, battery) SELECT id, ?2, ?3, ?4, ?5 FROM user WHERE id = ?1
@@ -26,18 +27,25 @@ func (db *DB) ChooseForAll(ctx context.Context, user presence.UserID, c model.Al
 		int64(user), bit(c.Near), bit(c.Places), bit(c.Silent), bit(c.Battery))); err != nil {
 		return err
 	}
-	friends, err := lookUp(ctx, db, func(id *presence.PublicID) []any { return []any{id} },
-		`SELECT u.public FROM friendship f JOIN user u ON u.id = f.friend LEFT JOIN alert_choice c ON c.user = f.user AND c.friend = f.friend
+	friends, err := lookUp(ctx, db, idField,
+		`SELECT f.friend FROM friendship f LEFT JOIN alert_choice c ON c.user = f.user AND c.friend = f.friend
 		WHERE f.user = ?1 AND (coalesce(c.near, 0), coalesce(c.places, 0), coalesce(c.silent, 0), coalesce(c.battery, 0)) <> (?2, ?3, ?4, ?5)`,
 		int64(user), bit(c.Near), bit(c.Places), bit(c.Silent), bit(c.Battery))
-	if err != nil {
-		return err
+	for some := range slices.Chunk(friends, batchOwners) {
+		if err != nil {
+			break
+		}
+		err = db.change(ctx, ofUsers(append(some, user)...), func(ctx context.Context, tx Tx) error {
+			_, err := db.chooseAbout(ctx, tx, user, some, c)
+			return err
+		})
 	}
-	return task.Each(friends, fanOut, func(friend presence.PublicID) error {
-		one := c
-		one.Friend = friend
-		return unlessNotFound(db.Choose(ctx, user, one))
-	})
+	// The user's actor reads all choices after each change of its list, so it gets only one. That
+	// must follow a failure too, and a repetition that finds nothing left to do.
+	return cmp.Or(err, db.change(context.WithoutCancel(ctx), ofUsers(user), func(ctx context.Context, tx Tx) error {
+		_, err := changeWatchlist(ctx, tx, user)
+		return err
+	}))
 }
 
 func unlessNotFound(err error) error {
