@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
@@ -73,5 +75,8 @@ func (a *Accounts) eraseIdentity(ctx context.Context, remove eraser, u store.Use
 func (a *Accounts) eraseHistory(ctx context.Context, id presence.UserID) error {
 	ctx, cancel := writing(ctx)
 	defer cancel()
-	return GatewayError(a.Store.EraseHistory(ctx, id))
+	if err := a.Store.EraseHistory(ctx, id); err != nil {
+		return fmt.Errorf("%w: %w", ports.ErrHistoryLeft, GatewayError(err))
+	}
+	return nil
 }

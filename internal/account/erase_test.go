@@ -53,7 +53,9 @@ func TestAccounts_AnEraseThatIsCutHasHiddenTheUser(t *testing.T) {
 		r.tellings()
 		c := &unfinished{Database: r.store, err: fault}
 		r.Accounts.Store = c
-		require.ErrorIs(t, r.Erase(t.Context(), r.ids["alice"]), ports.ErrUnavailable)
+		cut := r.Erase(t.Context(), r.ids["alice"])
+		require.ErrorIs(t, cut, ports.ErrUnavailable)
+		require.ErrorIs(t, cut, ports.ErrHistoryLeft)
 		require.Equal(t, []string{"alice: *protocol.Erased", "bob: friends=false with alice offline"}, r.tellings())
 		_, err := r.GetUser(t.Context(), "alice")
 		require.ErrorIs(t, err, ports.ErrNotFound)

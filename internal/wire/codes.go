@@ -122,7 +122,7 @@ var closeTable = []closeRow{
 	{model.BadRequest, CodeInfo{"bad_request", "Send JSON objects in text frames.", "close-4000"}},
 	{model.Unauthorized, CodeInfo{"unauthorized", "The token is invalid; get a new one before reconnecting.", "close-4001"}},
 	{model.TokenExpired, CodeInfo{"token_expired", "The token has expired; get a new one before reconnecting.", "close-4002"}},
-	{model.Replaced, CodeInfo{"replaced", "Replaced by a newer connection from the same device.", "close-4003"}},
+	{model.Replaced, CodeInfo{"replaced", "Replaced by a newer connection from the same device, or by the ninth of this user.", "close-4003"}},
 	{model.ConnectTimeout, CodeInfo{"connect_timeout", "No connect message arrived in time.", "close-4004"}},
 	{model.RateLimited, CodeInfo{"rate_limited", "The message rate limit was exceeded for too long.", "close-4005"}},
 	{model.Draining, CodeInfo{"draining", "The server is restarting; reconnect after retry_after_ms.", "close-4100"}},

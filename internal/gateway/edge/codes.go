@@ -62,6 +62,7 @@ var portErrors = []struct {
 	{ErrUnauthorized, wire.Unauthorized, "token", ""},
 	{ports.ErrHeld, wire.Unavailable, "", "The choice could not be saved; repeat it. Meanwhile, for ten minutes, nobody is shown a new position of yours."},
 	{privilege.ErrMissing, wire.Unavailable, "", "The server lacks a database privilege; its operator can find it with kith doctor."},
+	{ports.ErrHistoryLeft, wire.Unavailable, "", "The user is erased, and nobody sees them. Their history is still being erased; the operator can repeat the call to wait for that."},
 	{ports.ErrFixesQueued, wire.Unavailable, "", "The stored fixes are deleted, but a node may still store recent ones; repeat the call."},
 	{credential.ErrEnded, wire.Unavailable, "", ""}, // the client gets the answer of its Pass instead
 	{ports.ErrUnavailable, wire.Unavailable, "", ""},

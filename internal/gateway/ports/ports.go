@@ -161,6 +161,9 @@ type Webhooks interface {
 	Resync(ctx context.Context) error
 }
 
+// ErrHistoryLeft is returned by an erasure that has removed the user, but not yet all history.
+var ErrHistoryLeft = errors.New("the user is erased, and the history is still being erased")
+
 // ErrFixesQueued is returned with ErrUnavailable by a deletion after which a node may still store earlier fixes.
 var ErrFixesQueued = errors.New("a node has not confirmed that it has stored its queued fixes")
 
