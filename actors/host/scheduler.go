@@ -154,18 +154,12 @@ func (w *worker) turn(m *mailbox, most int) (more bool) {
 	}
 }
 
-// beginStep makes now the time for a Step. It is small enough to be inlined.
+// beginStep makes now the time for a Step.
 func (w *worker) beginStep() {
-	if w.left--; w.left < 0 || len(w.woken) > 0 || w.inspected.Load() {
-		w.catchUp()
-	}
-}
-
-func (w *worker) catchUp() {
 	if len(w.woken) > 0 {
 		w.handOn()
 	}
-	if w.left < 0 || w.inspected.Load() {
+	if w.left--; w.left < 0 || w.inspected.Load() {
 		w.readClock()
 	}
 }
