@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/store/internal/catalog"
@@ -19,6 +20,16 @@ import (
 var catalogs embed.FS
 
 func (s schema) catalogFile() string { return path.Join("catalog", s.versionTable+".json") }
+
+// wantedObjects is the content of catalogs. Its slices are shared.
+var wantedObjects = sync.OnceValue(func() map[schema][]catalog.Object {
+	all := map[schema][]catalog.Object{}
+	for _, s := range [...]schema{storeSchema, historySchema} {
+		file, _ := catalogs.ReadFile(s.catalogFile()) // embedded
+		all[s] = catalog.Decode(file)
+	}
+	return all
+})
 
 // States of objects, besides those of package catalog.
 const (
@@ -124,8 +135,7 @@ func (e *examination) compare(ctx context.Context, conn *sql.Conn) (defects []ca
 		if err != nil {
 			return nil, err
 		}
-		file, _ := catalogs.ReadFile(s.catalogFile()) // embedded
-		want, newer := catalog.Decode(file), status.Version > status.Newest
+		want, newer := slices.Clone(wantedObjects()[s]), status.Version > status.Newest
 		defects, e.newer = append(defects, catalog.Compare(want, have, newer)...), e.newer || newer
 		e.sequences = append(e.sequences, slices.DeleteFunc(want, func(o catalog.Object) bool { return o.Kind != catalog.Sequence })...)
 	}

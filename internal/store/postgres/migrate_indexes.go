@@ -23,15 +23,16 @@ type deferredIndex struct {
 	definition  string // from ON to the end
 }
 
-var createIndex = regexp.MustCompile(`(?m)^CREATE INDEX (\w+) (ON "?(\w+)"? [^;]+);`)
+// createIndex begins with a literal newline, for which the search is much faster than for ^.
+var createIndex = regexp.MustCompile(`\n(CREATE INDEX (\w+) (ON "?(\w+)"? [^;]+);)`)
 
 // deferredIndexes lists the indexes that migrations add to tables of earlier migrations, and that
 // none drops. In the migration's transaction, a build would hold its locks for as long as it takes.
 // Unique and unnamed indexes are not deferred. Remove a deferred one with DROP INDEX IF EXISTS.
 func deferredIndexes(files []migration.File) (all []deferredIndex) {
 	for i, f := range files {
-		for _, m := range createIndex.FindAllStringSubmatch(f.SQL, -1) {
-			x := deferredIndex{statement: m[0], name: m[1], definition: m[2], table: m[3]}
+		for _, m := range createIndex.FindAllStringSubmatch("\n"+f.SQL, -1) {
+			x := deferredIndex{statement: m[1], name: m[2], definition: m[3], table: m[4]}
 			if !createsTable(f, x.table) && !slices.ContainsFunc(files[i+1:], func(later migration.File) bool {
 				return strings.Contains(strings.ReplaceAll(later.SQL, "IF EXISTS ", ""), "DROP INDEX "+x.name+";")
 			}) {

@@ -18,8 +18,7 @@ var ownNames = sync.OnceValue(func() string {
 		if s == storeSchema {
 			names = append(names, "history") // the catalog knows it as old_history
 		}
-		file, _ := catalogs.ReadFile(s.catalogFile()) // embedded
-		for _, o := range catalog.Decode(file) {
+		for _, o := range wantedObjects()[s] {
 			if o.Kind == catalog.Table || o.Kind == catalog.Sequence || o.Kind == catalog.Function {
 				name, _, _ := strings.Cut(o.Name, "(")
 				names = append(names, name)

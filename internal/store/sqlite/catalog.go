@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 
 	"github.com/kith-nearby/kith/internal/store/internal/catalog"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
@@ -17,6 +18,8 @@ import (
 //
 //go:embed catalog.json
 var catalogFile []byte
+
+var wantedObjects = sync.OnceValue(func() []catalog.Object { return catalog.Decode(catalogFile) })
 
 // liveObjects lists the objects in the order of their creation, and each table before its columns.
 // Only a table's definition can create the index of a constraint.
@@ -46,7 +49,7 @@ func examine(ctx context.Context, q *sql.DB) (defects []catalog.Object, refusals
 		return nil, nil, err
 	}
 	newer := status.Version > status.Newest
-	for _, o := range catalog.Compare(catalog.Decode(catalogFile), have, newer) {
+	for _, o := range catalog.Compare(wantedObjects(), have, newer) {
 		switch {
 		case newer:
 			refusals = append(refusals, catalog.Describe(o, catalog.ByNewer))

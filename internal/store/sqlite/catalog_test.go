@@ -41,6 +41,7 @@ func TestCatalogIsCurrent(t *testing.T) {
 	if *rewrite {
 		catalogFile = []byte("[\n" + strings.Join(lines, ",\n") + "\n]\n")
 		require.NoError(t, os.WriteFile("catalog.json", catalogFile, 0o644))
+		wantedObjects = func() []catalog.Object { return objects }
 	}
 	require.Equal(t, objects, catalog.Decode(catalogFile), "run make golden")
 }
