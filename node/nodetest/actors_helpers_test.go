@@ -14,6 +14,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/actor/protocol"
+	"github.com/kith-nearby/kith/internal/testkit/sqlitetest"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
@@ -81,7 +82,7 @@ func withTallies(t *testing.T, test func(*testing.T, *tallies)) {
 		for i := range 12 {
 			c.names = append(c.names, actors.Name{Kind: actors.Kind(32 + i%2), Key: fmt.Sprint("k", i)})
 		}
-		c.Cluster = nodetest.NewCluster(t, new(nodetest.Network), nodetest.Config(t), func(ctx context.Context, cfg config.Config, m *nodetest.Machine) (*node.Node, error) {
+		c.Cluster = nodetest.NewCluster(t, new(nodetest.Network), migratedConfig(t), func(ctx context.Context, cfg config.Config, m *nodetest.Machine) (*node.Node, error) {
 			opt := tallyOptions(slog.New(slog.NewTextHandler(&c.log, nil)))
 			opt.Machine = m
 			return node.Open(ctx, cfg, opt)
@@ -105,6 +106,13 @@ func (c *tallies) summary(name actors.Name) *summary {
 	s, err := node.Ask(c.t.Context(), c.Node(0), name, summarize{})
 	require.NoError(c.t, err)
 	return s
+}
+
+// migratedConfig is nodetest.Config with a database that needs no migration.
+func migratedConfig(t *testing.T) config.Config {
+	cfg := nodetest.Config(t)
+	sqlitetest.In(t, cfg.Node.Data)
+	return cfg
 }
 
 func TestTellAndAskAcrossNodes(t *testing.T) {

@@ -100,7 +100,7 @@ type operated struct {
 func onOperated(t *testing.T, test func(*testing.T, *operated)) {
 	synctest.Test(t, func(t *testing.T) {
 		o := &operated{t: t}
-		o.Cluster = nodetest.NewCluster(t, new(nodetest.Network), nodetest.Config(t), func(ctx context.Context, cfg config.Config, m *nodetest.Machine) (*node.Node, error) {
+		o.Cluster = nodetest.NewCluster(t, new(nodetest.Network), migratedConfig(t), func(ctx context.Context, cfg config.Config, m *nodetest.Machine) (*node.Node, error) {
 			opt := node.Options{Log: slog.New(slog.NewTextHandler(&o.log, nil)), Machine: m, Messages: map[string]any{"order": tallyOrder{}}}
 			if !o.bare {
 				opt.Kinds = []node.Kind{

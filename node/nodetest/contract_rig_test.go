@@ -230,7 +230,7 @@ func (s *stage) cluster(placement host.Placement, log *slog.Logger, more ...node
 	for _, spec := range s.specs(placement) {
 		opt.Kinds = append(opt.Kinds, node.Kind{Spec: spec, Scope: map[actors.Kind]node.Scope{durableKind: node.Durable, hashedKind: node.Hashed}[spec.Kind]})
 	}
-	return nodetest.NewCluster(s.t, new(nodetest.Network), nodetest.Config(s.t), func(ctx context.Context, cfg config.Config, m *nodetest.Machine) (*node.Node, error) {
+	return nodetest.NewCluster(s.t, new(nodetest.Network), migratedConfig(s.t), func(ctx context.Context, cfg config.Config, m *nodetest.Machine) (*node.Node, error) {
 		own := opt
 		own.Machine = m
 		return node.Open(ctx, cfg, own)
