@@ -9,14 +9,34 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 )
 
-// goTest runs go test under gotestsum, which writes its event log into dir.
-// It adds the events to r.
-func goTest(ctx context.Context, out io.Writer, dir string, args, env []string, ci bool, r *results) error {
-	events := filepath.Join(dir, "events.json")
+// goTest runs a stage under gotestsum, which writes its event logs into dir. It adds the events to r.
+// out must allow concurrent writes.
+func goTest(ctx context.Context, out io.Writer, dir string, s stage, env []string, ci bool, r *results) error {
+	events := func(i int) string { return filepath.Join(dir, fmt.Sprintf("events-%d.json", i)) }
+	done := make(chan struct{})
+	go r.timings.sampleCPU(done)
+	errs := make([]error, len(s))
+	var running sync.WaitGroup
+	for i, args := range s {
+		running.Go(func() { errs[i] = gotestsum(ctx, out, events(i), args, env) })
+	}
+	running.Wait()
+	done <- struct{}{}
+	if ctx.Err() != nil {
+		return errors.New("interrupted")
+	}
+	for i := range s {
+		errs = append(errs, r.read(events(i), ci))
+	}
+	return errors.Join(errs...)
+}
+
+func gotestsum(ctx context.Context, out io.Writer, events string, args, env []string) error {
 	cmd := exec.CommandContext(ctx, "go", append([]string{
 		"tool", "gotestsum", "--format-icons", "text", "--format-hide-empty-pkg", "--hide-summary", "skipped", "--jsonfile", events, "--",
 	}, args...)...)
@@ -28,16 +48,12 @@ func goTest(ctx context.Context, out io.Writer, dir string, args, env []string, 
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
 	cmd.WaitDelay = 10 * time.Second
-	done := make(chan struct{})
-	go r.timings.sampleCPU(done)
 	err := cmd.Run()
-	done <- struct{}{}
-	switch {
-	case ctx.Err() != nil && cmd.Process != nil:
+	if ctx.Err() != nil && cmd.Process != nil {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // what did not listen
-		return errors.New("interrupted")
-	case err != nil:
-		err = fmt.Errorf("tests failed: %w", err)
 	}
-	return errors.Join(err, r.read(events, ci))
+	if err != nil {
+		return fmt.Errorf("tests failed: %w", err)
+	}
+	return nil
 }

@@ -111,7 +111,7 @@ func runSelected(ctx context.Context, out io.Writer, dir string, o options, env 
 		cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), watched, watched
 		err = cmd.Run()
 	} else {
-		err = goTest(ctx, out, dir, o.withRace(), env, o.ci, r)
+		err = goTest(ctx, out, dir, stage{o.withRace()}, env, o.ci, r)
 	}
 	if err != nil {
 		return err
@@ -131,10 +131,13 @@ func runUnit(ctx context.Context, out io.Writer, dir string, o options) (p plan,
 	fmt.Fprintln(out, "running the tests that need only Go; building them takes several minutes the first time")
 	o.tier, o.args = unit, append(slices.Clone(o.args), "-short")
 	r := newResults()
-	for _, args := range o.runs(packages) {
-		err = errors.Join(err, goTest(ctx, out, dir, args, nil, o.ci, r))
+	for _, s := range o.stages(packages) {
+		err = errors.Join(err, goTest(ctx, out, dir, s, nil, o.ci, r))
 	}
 	r.timings.print(out)
+	if err == nil && o.ci {
+		err = checkSamples(r.ended)
+	}
 	if p.Tests = r.deferred; err != nil {
 		return p, err
 	}
@@ -164,8 +167,8 @@ func runIntegration(ctx context.Context, out io.Writer, dir string, o options) e
 			return err
 		}
 		env = append(env, binary.Variable+"="+path)
-		for _, args := range o.runs(slices.Sorted(maps.Keys(p.Tests))) {
-			err = errors.Join(err, goTest(ctx, out, dir, args, env, o.ci, r))
+		for _, s := range o.stages(slices.Sorted(maps.Keys(p.Tests))) {
+			err = errors.Join(err, goTest(ctx, out, dir, s, env, o.ci, r))
 		}
 		r.timings.print(out)
 		if err != nil {

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net"
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -37,7 +39,7 @@ func TestPrepare_MissingProgramsFailOnlyInCI(t *testing.T) {
 	require.Regexp(t, `\n  node +0 tests skipped +not installed; install micromamba, .* nodejs=26\n`, out.String())
 }
 
-func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {
+func TestStages_LongestFirstAndSequentialApart(t *testing.T) {
 	packages := []string{"internal/account", "actors/user", "node/scenarios", "sdk/scenarios", "internal/store/postgres", "web"}
 	in := func(dirs ...string) []string {
 		for i := range dirs {
@@ -45,25 +47,45 @@ func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {
 		}
 		return append([]string{"-skip", soakTests}, dirs...)
 	}
-	require.Equal(t, [][]string{
-		in("actors/user"),
-		slices.Concat(raceFlags, []string{"-p", "2"}, in("node/scenarios", "internal/account")),
-		slices.Concat(raceFlags, in("sdk/scenarios")),
-		slices.Concat(raceFlags, in("web", "internal/store/postgres")),
-	}, options{tier: integration, race: true}.runs(packages))
-	require.Equal(t, [][]string{in("node/scenarios", "web", "internal/store/postgres", "actors/user", "internal/account", "sdk/scenarios")}, options{tier: unit}.runs(packages))
+	require.Equal(t, []stage{
+		{in("actors/user")},
+		{slices.Concat(raceFlags, []string{"-p", "2"}, in("node/scenarios", "internal/account"))},
+		{slices.Concat(raceFlags, in("sdk/scenarios"))},
+		{in("web"), slices.Concat(raceFlags, []string{"-p", "2"}, in("internal/store/postgres"))},
+	}, options{tier: integration, race: true}.stages(packages))
+	require.Equal(t, []stage{{in("web")}, {slices.Concat(raceFlags, in("internal/account"))}}, options{tier: unit, race: true}.stages([]string{"web", "internal/account"}))
+	require.Equal(t, []stage{{in("node/scenarios", "web", "internal/store/postgres", "actors/user", "internal/account", "sdk/scenarios")}}, options{tier: unit}.stages(packages))
 	for _, dir := range slices.Concat(early, longest, sequential) {
 		require.DirExists(t, "../../../"+dir)
 	}
 }
 
-func TestRuns_SkipUnderTheRaceDetectorOnlyWhatRunsWithoutIt(t *testing.T) {
-	for dir, tests := range sequentialTests {
-		require.Equal(t, [][]string{
-			{"-run", tests, "-skip", soakTests, module + dir},
-			slices.Concat(raceFlags, []string{"-skip", soakTests + "|" + tests, module + dir}),
-		}, options{tier: unit, race: true}.runs([]string{dir}))
+func TestStages_SkipUnderTheRaceDetectorOnlyWhatRunsWithoutIt(t *testing.T) {
+	patterns := maps.Clone(sequentialTests)
+	patterns[sampledPackage] += "|" + sampledTests()
+	for dir, tests := range patterns {
+		want := []stage{{{"-run", tests, "-skip", soakTests, module + dir}}}
+		if dir == sampledPackage {
+			want = append(want, stage{slices.Concat(raceFlags, []string{"-run", pattern(samples()), "-skip", soakTests, module + dir})})
+		}
+		want = append(want, stage{slices.Concat(raceFlags, []string{"-skip", soakTests + "|" + tests, module + dir})})
+		require.Equal(t, want, options{tier: unit, race: true}.stages([]string{dir}))
 	}
+	declared := testsByFolder(t)
+	for dir, tests := range patterns {
+		selects := regexp.MustCompile(tests).MatchString
+		for other, names := range declared {
+			i := slices.IndexFunc(names, selects)
+			if other != dir && i >= 0 {
+				t.Errorf("%s: CI would skip %s, because of a test in %s", other, names[i], dir)
+			}
+		}
+	}
+}
+
+// testsByFolder returns the names of the module's test functions.
+func testsByFolder(t *testing.T) map[string][]string {
+	declaration, tests := regexp.MustCompile(`\nfunc (Test\w+)`), map[string][]string{}
 	require.NoError(t, fs.WalkDir(os.DirFS("../../.."), ".", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && slices.Contains(generated, d.Name()) && d.IsDir() {
 			return fs.SkipDir
@@ -71,13 +93,32 @@ func TestRuns_SkipUnderTheRaceDetectorOnlyWhatRunsWithoutIt(t *testing.T) {
 		if err == nil && strings.HasSuffix(name, "_test.go") {
 			text, err := os.ReadFile("../../../" + name)
 			require.NoError(t, err)
-			for dir, tests := range sequentialTests {
-				elsewhere := filepath.Dir(name) != dir && strings.Contains(string(text), "\nfunc "+tests[1:])
-				require.False(t, elsewhere, "%s: CI would skip a test of this name", name)
+			for _, m := range declaration.FindAllStringSubmatch(string(text), -1) {
+				tests[filepath.Dir(name)] = append(tests[filepath.Dir(name)], m[1])
 			}
 		}
 		return err
 	}))
+	return tests
+}
+
+func TestSamples_ExistAndAreOfTestsThatRunWhole(t *testing.T) {
+	declared, names := testsByFolder(t)[sampledPackage], samples()
+	for _, name := range names {
+		test, _, _ := strings.Cut(name, "/")
+		require.Contains(t, declared, test)
+		require.Regexp(t, sampledTests(), test)
+	}
+	require.NoError(t, checkSamples(map[string][]string{sampledPackage: names}))
+	require.ErrorContains(t, checkSamples(map[string][]string{sampledPackage: names[1:]}), names[0])
+}
+
+func TestGoTest_ReportsEachPartOfAStage(t *testing.T) {
+	servers.Integration(t)
+	r := newResults()
+	s := stage{{"-vet=off", "-run", "TestPass", "./testdata"}, {"-vet=off", "-run", "TestFail", "./testdata"}}
+	require.ErrorContains(t, goTest(t.Context(), io.Discard, t.TempDir(), s, nil, true, r), "tests failed")
+	require.Equal(t, []string{"TestPass", "TestFail"}, r.ended["internal/testkit/testrun/testdata"])
 }
 
 func TestDigest_FollowsGoFilesOnly(t *testing.T) {
@@ -100,7 +141,7 @@ func TestTiers_RunEachTestOnce(t *testing.T) {
 	const sample = "internal/testkit/testrun/testdata"
 	ran := func(args ...string) *results {
 		r := newResults()
-		require.NoError(t, goTest(t.Context(), io.Discard, t.TempDir(), append(args, "-vet=off", "./testdata"), nil, true, r))
+		require.NoError(t, goTest(t.Context(), io.Discard, t.TempDir(), stage{append(args, "-vet=off", "./testdata")}, nil, true, r))
 		return r
 	}
 	first := ran("-short", "-run", "Tier")
@@ -142,7 +183,7 @@ func TestGoTest(t *testing.T) {
 	dir, r := t.TempDir(), newResults()
 	m := r.missing
 	sample := func(tests string, ci bool) error {
-		return goTest(ctx, io.Discard, dir, []string{"-vet=off", "-run", tests, "./testdata"}, []string{"PID_FILE=" + dir + "/pid"}, ci, r)
+		return goTest(ctx, io.Discard, dir, stage{{"-vet=off", "-run", tests, "./testdata"}}, []string{"PID_FILE=" + dir + "/pid"}, ci, r)
 	}
 	require.NoError(t, sample("Pass|Long", true))
 	require.NoError(t, sample("Skip", false))
@@ -174,7 +215,7 @@ func TestTimings(t *testing.T) {
 	const sample = "internal/testkit/testrun/testdata"
 	t.Chdir("../../..")
 	r := newResults()
-	require.NoError(t, goTest(t.Context(), io.Discard, t.TempDir(), []string{"-vet=off", "-count=1", "-run", "Compute|Pass", "./" + sample}, nil, true, r))
+	require.NoError(t, goTest(t.Context(), io.Discard, t.TempDir(), stage{{"-vet=off", "-count=1", "-run", "Compute|Pass", "./" + sample}}, nil, true, r))
 	require.Greater(t, r.timings.wall[sample], 1.0)
 	if runtime.GOOS == "linux" {
 		require.Greater(t, r.timings.cpu[sample], 0.1)

@@ -21,6 +21,10 @@ var longest = []string{
 // which already competes with a hundred clients in processes of their own.
 const solitary = "sdk/scenarios"
 
+// browsers is the package whose tests drive Chromium and a kith process. It runs without the race
+// detector, which would watch only the tests themselves and need a second build of the DevTools client.
+const browsers = "web"
+
 // early are the packages that start first, because their tests take long or mostly wait.
 var early = []string{"node/scenarios", "redisbridge", "internal/store/sqlite", "internal/gateway/socket", "cluster", "internal/webhook", "actors/host"}
 
@@ -71,17 +75,22 @@ func allPackages(ctx context.Context) ([]string, error) {
 	return strings.Fields(strings.ReplaceAll(string(list), module, "")), nil
 }
 
-// runs distributes packages over invocations of go test, which run one after the other.
+// stage has the arguments of invocations of go test that run at the same time.
+type stage [][]string
+
+// stages distributes packages over stages, which run one after the other.
 //
 // The integration tests of node/scenarios run beside one small package at a time. Its clusters live in one
 // process, which beside browsers and PostgreSQL's backends can get less CPU than they use when idle.
-func (o options) runs(packages []string) (runs [][]string) {
+func (o options) stages(packages []string) (stages []stage) {
 	ordered := slices.Concat(early, longest, sequential, packages)
-	var plain, small, alone, rest []string
+	var plain, small, alone, pages, rest []string
 	for i, dir := range ordered {
 		switch {
 		case slices.Index(ordered, dir) < i || !slices.Contains(packages, dir):
-		case o.race && slices.Contains(sequential, dir):
+		case o.race && dir == browsers && o.tier == integration:
+			pages = append(pages, module+dir)
+		case o.race && dir == browsers, o.race && slices.Contains(sequential, dir):
 			plain = append(plain, module+dir)
 		case o.tier == integration && dir == solitary:
 			alone = append(alone, module+dir)
@@ -92,24 +101,40 @@ func (o options) runs(packages []string) (runs [][]string) {
 		}
 	}
 	skip := soakTests
-	add := func(args, packages []string) {
-		if len(packages) > 0 {
-			runs = append(runs, slices.Concat(args, []string{"-skip", skip}, packages))
+	run := func(args, packages []string) stage {
+		if len(packages) == 0 {
+			return nil
 		}
+		return stage{slices.Concat(args, []string{"-skip", skip}, packages)}
 	}
-	add(o.args, plain)
+	stages = append(stages, run(o.args, plain))
 	if o.race && o.tier == unit {
-		var dirs, tests []string
-		for _, dir := range slices.Sorted(maps.Keys(sequentialTests)) {
-			if slices.Contains(packages, dir) {
-				dirs, tests = append(dirs, module+dir), append(tests, sequentialTests[dir])
-			}
+		paths, tests := withoutDetector(packages)
+		stages = append(stages, run(append(slices.Clone(o.args), "-run", strings.Join(tests, "|")), paths))
+		if slices.Contains(packages, sampledPackage) {
+			stages = append(stages, run(append(o.withRace(), "-run", pattern(samples())), []string{module + sampledPackage}))
 		}
-		add(append(slices.Clone(o.args), "-run", strings.Join(tests, "|")), dirs)
 		skip = strings.Join(append([]string{skip}, tests...), "|")
 	}
-	add(append(o.withRace(), "-p", "2"), small)
-	add(o.withRace(), alone)
-	add(o.withRace(), rest)
-	return runs
+	inPairs := append(o.withRace(), "-p", "2")
+	stages = append(stages, run(inPairs, small), run(o.withRace(), alone))
+	if len(pages) > 0 { // it takes the place of a third package
+		stages = append(stages, append(run(o.args, pages), run(inPairs, rest)...))
+	} else {
+		stages = append(stages, run(o.withRace(), rest))
+	}
+	return slices.DeleteFunc(stages, func(s stage) bool { return len(s) == 0 })
+}
+
+// withoutDetector returns those of packages that have tests which run without the race detector, and the patterns of these tests.
+func withoutDetector(packages []string) (paths, tests []string) {
+	for _, dir := range slices.Sorted(maps.Keys(sequentialTests)) {
+		if slices.Contains(packages, dir) {
+			paths, tests = append(paths, module+dir), append(tests, sequentialTests[dir])
+		}
+	}
+	if slices.Contains(packages, sampledPackage) {
+		tests = append(tests, sampledTests())
+	}
+	return paths, tests
 }
