@@ -109,6 +109,7 @@ func TestFamily_NeedsNoShellAfterTheFirstInvite(t *testing.T) {
 	clara.click("#link-end")
 	viewer.has("#viewer-ended", "not active")
 	viewer.lacks("#viewer-pin")
+	viewer.until("forgets the name in its title", `!document.title.includes("Clara")`) // an effect sets it after the next frame
 	require.NotContains(t, eval[string](viewer, `document.title + document.body.textContent`), "Clara")
 	viewer.audit("journey-9-ended")
 
