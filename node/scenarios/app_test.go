@@ -241,7 +241,7 @@ func TestOpen_RefusesWrongOptions(t *testing.T) {
 		"clear Broadcast":                       func(o *node.Options) { o.Kinds[1].Spec.Broadcast = true },
 		"use Transient":                         func(o *node.Options) { o.Kinds[1].Spec.Policy = limited(host.Permanent) },
 		"set Policy.Restart to Permanent":       func(o *node.Options) { o.Kinds[3].Spec.Policy = limited(host.Temporary) },
-		"needs a Window":                        func(o *node.Options) { o.Kinds[0].Spec.Policy.Restart = host.Permanent },
+		"negative value":                        func(o *node.Options) { o.Kinds[0].Spec.Policy.Window = -1 },
 		"node.Options.Messages":                 func(o *node.Options) { o.Messages["probe"] = probeActor{} },
 		"register each request type once": func(o *node.Options) {
 			o.Services = func(s *host.Services) { host.HandleCast(s, func(*model.FeedPosition) {}) }

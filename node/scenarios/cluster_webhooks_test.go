@@ -33,7 +33,7 @@ func TestCommon_WebhooksReportTheUsersOfAKilledNodeGone(t *testing.T) {
 		b := newBackend(tw)
 		b.hooks(&tw.cfg)
 		ctx := probe.With(t.Context(), &probe.Probe{Settings: tw.settings})
-		common, err := backing.Open(ctx, &tw.cfg, tw.opt.Log, tw.opt.Now, nil, nil)
+		common, err := backing.Open(ctx, &tw.cfg, tw.opt.Log, tw.opt.Now, probe.From(ctx).Transport, nil)
 		require.NoError(t, err)
 		t.Cleanup(func() { assert.NoError(t, common.Close()) })
 		tw.opt.Command.Parts = common
