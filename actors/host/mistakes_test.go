@@ -49,7 +49,7 @@ func TestH7_TheLogExplainsAndCountsPanics(t *testing.T) {
 		h := openCounters(t, Spec{}, Spec{}, Ports{})
 		var missing map[int]int
 		for id := range uint64(100) {
-			h.Start(toyAddress(id), effects(func(*actors.Outbox) { missing[1] = 1 })) //lint:ignore SA5000 it has to panic
+			h.Start(toyAddress(id), effects(func(*actors.Outbox) { missing[1] = 1 }))
 		}
 		secret := 525200123
 		h.Start(peer(1), effects(func(out *actors.Outbox) { out.Send(out.Effects[secret].To, tick) }))
