@@ -54,7 +54,7 @@ func (x *extension) call(now time.Time, from port.Origin, e *actors.Effect) bool
 		x.promise(promised)
 		return true
 	}
-	if !life.Handles(e.Value) {
+	if x.h.ports.Services.endsWithActor(e.Value) && !life.Handles(e.Value) {
 		if x.calls == nil {
 			x.calls = newClients(x.h.pool.tied.context)
 		}

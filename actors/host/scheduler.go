@@ -10,7 +10,7 @@ package host
 // Invariants:
 //
 //	W1 A mailbox that is marked as running is in exactly one place: a worker's hand, its list of
-//	   woken mailboxes, its lane, or the run queue of its kind.
+//	   woken mailboxes, its lane, the run queue of its kind, or on its way to a goroutine.
 //	W2 No Step begins while a mailbox waits behind it anywhere but in a lane.
 //	W3 A lane is inspected every inspectEvery, and is emptied at the second inspection of one Step.
 //	   Without a lane, a worker has no timer.

@@ -43,7 +43,7 @@ func (s *shard) apply(i uint32, r *record) (ends bool, why actors.ExitReason) {
 				s.sendPack(i, p.Items[:p.N], k)
 				continue
 			}
-			if !life.Handles(e.Value) {
+			if s.starting != atOnce && !life.Handles(e.Value) {
 				s.leaveBy(atOnce, false)
 			}
 			if e.Kind != actors.Call || !s.h.extends(s.kind.Kind, e.Value) {

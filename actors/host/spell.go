@@ -49,10 +49,12 @@ const fullTurn = 64
 func (m *mailbox) schedule() {
 	switch {
 	case m == nil:
-	case m.process == nil:
-		m.kind.queue.push(m)
-	default:
+	case m.process != nil:
 		m.dispatcher.Schedule(m.run)
+	case m.kind.Placement == Sharded: // there are too few to need a queue
+		m.kind.h.dispatcher.Schedule(m.run)
+	default:
+		m.kind.queue.push(m)
 	}
 }
 
