@@ -90,6 +90,7 @@ channels:
       roomPeer: {$ref: '#/components/messages/roomPeer'}
       roomLeft: {$ref: '#/components/messages/roomLeft'}
       roomAbsent: {$ref: '#/components/messages/roomAbsent'}
+      roomRetracted: {$ref: '#/components/messages/roomRetracted'}
       roomPositions: {$ref: '#/components/messages/roomPositions'}
       roomMessage: {$ref: '#/components/messages/roomMessage'}
       roomSignalled: {$ref: '#/components/messages/roomSignalled'}
@@ -158,6 +159,7 @@ operations:
       - {$ref: '#/channels/socket/messages/roomPeer'}
       - {$ref: '#/channels/socket/messages/roomLeft'}
       - {$ref: '#/channels/socket/messages/roomAbsent'}
+      - {$ref: '#/channels/socket/messages/roomRetracted'}
       - {$ref: '#/channels/socket/messages/roomPositions'}
       - {$ref: '#/channels/socket/messages/roomMessage'}
       - {$ref: '#/channels/socket/messages/roomSignalled'}
@@ -183,6 +185,7 @@ components:
           radius_m: {type: number, minimum: 100, description: 'Metres within which friends are shown, for as long as this connection is open', examples: [5000]}
           self: {type: boolean, default: false, description: 'Send `self` messages', examples: [true]}
           absent_events: {type: boolean, default: false, description: 'Send a room event `absent` for a changed absent member, instead of a new `state`. A guest can set it too', examples: [true]}
+          retractions: {type: boolean, default: false, description: 'Send a room event `retracted` when a kick deletes messages, instead of a new `state`. A guest can set it too', examples: [true]}
           rooms: {type: boolean, default: false, description: 'Enter all rooms that the user belongs to, even after the offline grace; a `state` of each follows', examples: [true]}
           ack_delay_ms: {$ref: '#/components/schemas/ackDelay'}
           ping_s: {$ref: '#/components/schemas/askedPing'}
@@ -1060,6 +1063,22 @@ components:
           room: {type: string}
           event: {const: absent}
           absent: {$ref: '#/components/schemas/roomPeer'}
+    roomRetracted:
+      name: room
+      summary: The messages of a kicked person are deleted
+      description: |
+        Only with `retractions` in `connect`. Remove every message of that user from the room. The event
+        changes neither `v` nor `n`.
+      examples:
+        - payload: {"type": "room", "room": "ride", "event": "retracted", "user": "max"}
+      payload:
+        type: object
+        required: [type, room, event, user]
+        properties:
+          type: {const: room}
+          room: {type: string}
+          event: {const: retracted}
+          user: {$ref: '#/components/schemas/peer'}
     roomPositions:
       name: room
       summary: New positions of peers

@@ -26,7 +26,7 @@ const (
 var ErrCrashLoop = life.ErrCrashLoop
 
 // Policy says how each actor of a kind is supervised. The zero value restarts an actor after a
-// panic, up to 5 times per minute; see WithDefaults. Durations are real time, whatever Config.Now says.
+// panic, up to 5 times per minute; see WithDefaults. Durations are real time, regardless of Config.Now.
 //
 // A child is supervised by its parent: it restarts with its first message instead of Init's, by
 // the clock of Config.Now, and crashes its parent instead of cooling down.

@@ -99,33 +99,38 @@ func sizeOf(all []*presence.RoomMessage) (bytes int) {
 
 // onForget drops the messages of an erased or kicked user, and an erased user's entry among the absent.
 func (t *turn) onForget(m *protocol.Forget) {
-	wrote := func(said *presence.RoomMessage) bool { return said.User == m.User }
 	if m.Kicked {
-		t.retract(wrote)
+		t.retract(m.User)
 		return
 	}
 	if i := slices.IndexFunc(t.away, func(a *model.RoomMember) bool { return a.Public == m.User }); i >= 0 {
 		t.noteChange(t.away[i].User)
 		t.dropAbsent(i, presence.WhyLeft)
 	}
-	t.dropMessages(wrote)
+	t.dropMessages(m.User)
 }
 
-// retract drops messages, and sends the peers a state without them.
-func (t *turn) retract(matches func(*presence.RoomMessage) bool) {
+// retract drops an author's messages, and tells the peers.
+func (t *turn) retract(author presence.PublicID) {
 	had := len(t.messages)
-	if t.dropMessages(matches); len(t.messages) == had || t.suspended {
+	if t.dropMessages(author); len(t.messages) == had || t.suspended {
 		return
 	}
+	news := t.news(&model.RoomNews{Event: model.Retracted, User: author})
 	for _, p := range t.peers {
-		if !p.entering {
+		switch {
+		case p.entering:
+		case p.retractions:
+			t.send(p, news)
+		default: // on a node of 0.11
 			t.tellState(p, 0)
 		}
 	}
 }
 
 // dropMessages also withholds those that are being saved. Their numbers stay used.
-func (t *turn) dropMessages(matches func(*presence.RoomMessage) bool) {
+func (t *turn) dropMessages(author presence.PublicID) {
+	matches := func(said *presence.RoomMessage) bool { return said.User == author }
 	for _, said := range t.unsaved {
 		if matches(said) {
 			t.erased = append(t.erased, said)

@@ -68,6 +68,8 @@ func (t *turn) inRooms(m actors.Message) {
 		t.onSeePeers(m)
 	case *protocol.WatchAbsent:
 		t.onWatchAbsent(m)
+	case *protocol.WantState:
+		t.onWantState(m)
 	case *protocol.Greet:
 		t.onGreet(m)
 	case *protocol.Say:
@@ -139,11 +141,22 @@ func (t *turn) onJoin(m *protocol.Join) {
 	if in.left {
 		return
 	}
-	in.asked = slices.DeleteFunc(in.asked, func(conn model.ConnID) bool { return conn == m.Conn || t.closed(conn) })
-	if m.Conn != 0 {
-		in.asked = append(in.asked, m.Conn)
+	t.enterFor(in, m.Conn)
+}
+
+func (t *turn) onWantState(m *protocol.WantState) {
+	if in := t.roomCalled(m.Room); in != nil && !in.left {
+		t.enterFor(in, m.Conn)
 	}
-	t.enterRoom(in, protocol.Enter{Conn: m.Conn})
+}
+
+// enterFor enters a room, and asks for its state unless asker is 0.
+func (t *turn) enterFor(in *inRoom, asker model.ConnID) {
+	in.asked = slices.DeleteFunc(in.asked, func(conn model.ConnID) bool { return conn == asker || t.closed(conn) })
+	if asker != 0 {
+		in.asked = append(in.asked, asker)
+	}
+	t.enterRoom(in, protocol.Enter{Conn: asker})
 }
 
 func (s *State) rooms() []inRoom {

@@ -112,12 +112,13 @@ const (
 	RoomClosed                     // Why
 	RoomMoved                      // V: a new tenure has begun; RoomState follows
 	AbsentChanged                  // Peer: the new entry of somebody who is absent
+	Retracted                      // User: a kicked author, whose messages are deleted
 )
 
 var roomEvents = [...]string{
 	RoomState: "state", PeerCame: "peer", PeerLeft: "left", PeersMoved: "positions", RoomSaid: "message",
 	RoomSignal: "signal", SpotsChanged: "pins", RoomEnding: "ending", RoomClosed: "closed", RoomMoved: "moved",
-	AbsentChanged: "absent",
+	AbsentChanged: "absent", Retracted: "retracted",
 }
 
 func (e RoomEvent) String() string { return roomEvents[e] }

@@ -41,6 +41,8 @@ func appendRoomNews(b []byte, n *model.RoomNews) []byte {
 		}
 	case model.AbsentChanged:
 		b = AppendRoomPeer(append(b, `,"absent":`...), n.Peer)
+	case model.Retracted:
+		b = appendPlain(b, `,"user":"`, string(n.User))
 	case model.PeersMoved:
 		return AppendRoomPositions(b, n.Positions)
 	case model.RoomSaid:

@@ -46,6 +46,9 @@ function changed(room, message, me) {
       after.messages = [...room.messages, { n, user, ...(name === undefined ? {} : { name }), ts, text, data }].slice(-100);
       break;
     }
+    case "retracted":
+      after.messages = room.messages.filter(({ user }) => user !== message.user);
+      break;
     case "pins":
       after.pins = message.pins;
   }

@@ -72,6 +72,13 @@ type WatchAbsent struct {
 	Conn model.ConnID
 }
 
+// WantState has a connection sent the state of a room again.
+type WantState struct {
+	actors.Msg
+	Conn model.ConnID
+	Room presence.RoomID
+}
+
 // News is what a room tells a peer.
 type News struct {
 	actors.Msg
@@ -110,6 +117,7 @@ type Enter struct {
 
 	AbsentEvents bool `cbor:",omitempty"` // a connection wants AbsentChanged
 	NoRefresh    bool `cbor:",omitempty"` // no connection needs a state instead
+	Retractions  bool `cbor:",omitempty"` // the sender's release knows Retracted
 	Tracker      bool `cbor:",omitempty"` // Conn needs only the people for a tracking app's map
 }
 

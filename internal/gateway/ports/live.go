@@ -50,6 +50,8 @@ type Live interface {
 	WatchSelf(user presence.UserID, conn model.ConnID)
 	// WatchAbsent has conn, which is attached, sent `absent` events instead of states.
 	WatchAbsent(user presence.UserID, conn model.ConnID)
+	// WantState has conn sent the state of a room again. It does not block.
+	WantState(user presence.UserID, conn model.ConnID, room presence.RoomID)
 	// TakeLead makes a device the one whose position counts.
 	TakeLead(user presence.UserID, device model.DeviceID)
 }

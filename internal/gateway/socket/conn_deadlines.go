@@ -9,7 +9,7 @@ import (
 )
 
 // deadlines are the times, by the hub's clock, at which the pulse must look at a connection.
-// Conn.mu guards them. Whoever sets one arms the pulse.
+// Conn.mu guards them. Code that sets one must arm the pulse.
 type deadlines struct {
 	phaseEnd time.Duration // of any phase but open
 

@@ -222,6 +222,10 @@ func (c *Conn) tellLocked(n *model.RoomNews) {
 	if n == nil || c.phase != open || n.Event == model.PeersMoved && c.out.viewing&background != 0 {
 		return
 	}
+	if n.Event == model.Retracted && !c.out.retractions {
+		c.sockets.ports.Live.WantState(c.user, c.id, n.Room)
+		return
+	}
 	p := c.out.waiting()
 	c.meetPeers(p, n)
 	p.rooms.apply(n)
@@ -236,5 +240,40 @@ func (c *Conn) tellLocked(n *model.RoomNews) {
 		c.tooMuchNews()
 		return
 	}
+	if n.Event == model.PeerCame {
+		c.wakeForJoin(p)
+		return
+	}
 	c.wake()
+}
+
+// A client is told of joinBurst joins at once. While more keep coming, those of each joinPace share a write.
+const (
+	joinBurst = 8
+	joinPace  = 100 * time.Millisecond
+)
+
+// wakeForJoin has a join written now, or with the next ones. Any other frame takes it along.
+// The caller holds c.mu.
+func (c *Conn) wakeForJoin(p *pending) {
+	now := c.sockets.hub.clock()
+	if next := max(c.out.joinsUntil, now) + joinPace; next <= now+joinBurst*joinPace {
+		c.out.joinsUntil = next
+		c.wake()
+		return
+	}
+	c.out.joinsUntil = now + joinBurst*joinPace
+	if !p.paced {
+		p.paced = true
+		time.AfterFunc(joinPace, c.wakePaced)
+	}
+}
+
+func (c *Conn) wakePaced() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if p := c.out.pending; p != nil && p.paced {
+		p.paced = false
+		c.wake()
+	}
 }

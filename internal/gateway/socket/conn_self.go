@@ -18,6 +18,7 @@ func (c *Conn) attachLive(connect *wire.Frame, radius float32) {
 		c.entry.asksForFix = asksForFix
 	}
 	c.out.ackDelay, c.due.ping = connect.AckDelay, c.sockets.hub.cfg.grantPing(connect.Ping)
+	c.out.retractions = connect.Retractions
 	if connect.Background {
 		c.out.viewing = background | awaitsFriends
 	}

@@ -29,6 +29,10 @@ type output struct {
 	flushing  bool // a flush is queued or running
 	viewing   viewing
 
+	retractions bool // the client has asked for `retracted` events
+
+	joinsUntil time.Duration // the recent joins, at one per joinPace, would last until then
+
 	hadSOS   bool     // the client has been told of an SOS
 	ownSOS   bool     // its user's SOS is active
 	version  uint64   // v of the last friends frame
@@ -55,6 +59,7 @@ type pending struct {
 	strangers *model.Lookout // nil = there is nothing new
 	self      *model.Self    // likewise
 	rooms     roomNews
+	paced     bool // a timer will have it written; see wakeForJoin
 	view      view
 	far       *view         // nil = nothing waits
 	final     []byte        // the close frame, after which nothing comes

@@ -138,6 +138,11 @@ func (l Users) WatchSelf(user presence.UserID, conn model.ConnID) {
 	l.Host.Send(protocol.User(user), &protocol.WatchSelf{Conn: conn})
 }
 
+// WantState implements ports.Live.
+func (l Users) WantState(user presence.UserID, conn model.ConnID, room presence.RoomID) {
+	l.Host.Send(protocol.User(user), &protocol.WantState{Conn: conn, Room: room})
+}
+
 // WatchAbsent implements ports.Live.
 func (l Users) WatchAbsent(user presence.UserID, conn model.ConnID) {
 	l.Host.Send(protocol.User(user), &protocol.WatchAbsent{Conn: conn})

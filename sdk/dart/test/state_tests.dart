@@ -94,6 +94,20 @@ final Map<String, WorldTest> stateTests = {
     await w.say(room('peer', {'v': 8, 'peer': bob}));
     same(rooms.joined['r']?.absent.length, 0);
   },
+  'a retracted event removes the messages of one author': (w) async {
+    final rooms = w.create().rooms;
+    await w.accept();
+    same(w.socket.frames.first['retractions'], true);
+    Json said(int n, String user) => {'n': n, 'user': user, 'ts': 1790000000000, 'text': 'hello'};
+    await w.say({
+      ...roomState,
+      'n': 2,
+      'messages': [said(1, 'bob'), said(2, 'max')],
+    });
+    await w.say(room('retracted', {'user': 'max'}));
+    await w.say(room('message', said(3, 'bob')));
+    same(rooms.joined['r']?.messages.map((message) => message.n).join(','), '1,3');
+  },
   'an absent event replaces one entry, and a full room is named': (w) async {
     final rooms = w.create().rooms;
     await w.accept();

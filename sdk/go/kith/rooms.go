@@ -181,7 +181,10 @@ func (c *Client) Rooms() map[string]Room {
 
 // hello is the connect frame.
 func (c *Client) hello(token string) map[string]any {
-	hello := map[string]any{"type": "connect", "device": c.opt.Device, "rooms": true, "absent_events": true, "ping_s": cmp.Or(max(c.opt.Ping, 0), longestPing).Seconds()}
+	hello := map[string]any{
+		"type": "connect", "device": c.opt.Device, "ping_s": cmp.Or(max(c.opt.Ping, 0), longestPing).Seconds(),
+		"rooms": true, "absent_events": true, "retractions": true,
+	}
 	if c.opt.AckDelay > 0 {
 		hello["ack_delay_ms"] = min(c.opt.AckDelay, 30*time.Second).Milliseconds()
 	}
@@ -343,6 +346,8 @@ func (r *Room) apply(m *RoomEvent, me string) {
 		r.n = m.N
 		r.Messages = append(r.Messages, m.RoomMessage)
 		r.Messages = r.Messages[max(0, len(r.Messages)-lastMessages):]
+	case "retracted":
+		r.Messages = slices.DeleteFunc(slices.Clone(r.Messages), func(said RoomMessage) bool { return said.User == m.User })
 	case "pins":
 		r.Pins = m.Pins
 	}

@@ -44,6 +44,18 @@ func TestAbsentEventReplacesOneEntry(t *testing.T) {
 	require.Equal(t, map[string]Peer{"eve": {User: "eve"}, "ann": {User: "ann", TS: 5}}, c.Rooms()["r"].Absent)
 }
 
+func TestRetractedEventRemovesAnAuthorsMessages(t *testing.T) {
+	c := New(Options{})
+	require.Equal(t, true, c.hello("")["retractions"])
+	for _, event := range []string{
+		`"state","v":1,"n":2,"messages":[{"n":1,"user":"bob"},{"n":2,"user":"max"}]`,
+		`"retracted","user":"max"`, `"message","n":3,"user":"bob"`,
+	} {
+		require.NoError(t, (&socket{client: c}).onRoom([]byte(`{"room":"r","event":`+event+`}`)))
+	}
+	require.Equal(t, []RoomMessage{{N: 1, User: "bob"}, {N: 3, User: "bob"}}, c.Rooms()["r"].Messages)
+}
+
 func TestR4_MessagesAroundAGapAreEventsOnceAndInOrder(t *testing.T) {
 	var heard []uint64
 	s := &socket{client: New(Options{OnRoom: func(e RoomEvent) {

@@ -91,6 +91,15 @@ test("R3: people move between the peers and the absent", () => {
   assert.deepEqual(lists(), ["", "sam"]);
 });
 
+test("a retraction removes the messages of one author, and leaves no gap", () => {
+  const { say, room, asked } = stage();
+  say("message", { n: 4, user: "bob", text: "hello" });
+  say("message", { n: 5, user: "max", text: "spam" });
+  say("retracted", { user: "max" });
+  say("message", { n: 6, user: "bob", text: "better" });
+  assert.deepEqual([room().messages.map(({ n }) => n), asked], [[4, 6], []]);
+});
+
 /** A connected client in the room r, whose last message was the first. */
 async function inRoom(more) {
   const w = fakeClient();

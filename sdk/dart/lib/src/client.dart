@@ -350,7 +350,8 @@ final class KithClient {
 
   _Json _connectFields() {
     _connectedInBackground = _background;
-    return {..._settings, 'device': device, 'rooms': true, 'absent_events': true, if (_background) 'view': false};
+    const rooms = {'rooms': true, 'absent_events': true, 'retractions': true};
+    return {..._settings, 'device': device, ...rooms, if (_background) 'view': false};
   }
 
   // A visible map must not freeze for long, but a probe would wait behind a backlog on a slow uplink.

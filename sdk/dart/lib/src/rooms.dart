@@ -63,6 +63,8 @@ final class Room {
         for (final to in frame.list<_Json>('peers').where((to) => _peers.containsKey(to['user']))) {
           _peers.update(_userOf(to), (peer) => (name: peer.name, role: peer.role, location: _locationIn(to)));
         }
+      case 'retracted':
+        _messages.removeWhere((message) => message.user == _userOf(frame));
       case 'pins':
         _pins = frame.objects('pins', Pin._);
       case 'message':
@@ -151,7 +153,8 @@ final class Rooms {
         _session.emit(RoomSignalReceived(id, _userOf(frame), frame['data']));
       case 'ending':
         _session.emit(RoomEnding(id));
-      case 'peer' || 'left' || 'absent' || 'positions' || 'pins' || 'message' when _rooms.containsKey(id):
+      case 'peer' || 'left' || 'absent' || 'positions' || 'pins' || 'message' || 'retracted'
+          when _rooms.containsKey(id):
         final applied = !_rejoining.contains(id) && _rooms[id]!._apply(frame, _session.user);
         if (!applied) _rejoin(id);
         if (event != 'message') return _session.emit(RoomChanged(id));
