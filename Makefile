@@ -37,7 +37,7 @@ PROFILE := cmd/kith/release.pgo
 RELEASE_NUMBER := $(shell sed -n 's/^const release = "\(.*\)"/\1/p' cmd/internal/cli/version.go)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist release-check release-number build web test test-integration test-containers test-servers test-fresh race check format lint fuzz bench bench-days bench-places bench-strangers bench-lingering bench-textbook bench-actors bench-savina bench-rivals bench-reconnect bench-hour bench-database bench-locks bench-block profile bench-textbook-release bench-node bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist release-check release-number build web test test-integration test-containers test-servers test-fresh race check format lint fuzz bench bench-days bench-places bench-strangers bench-lingering bench-textbook bench-actors bench-savina bench-width bench-rivals bench-reconnect bench-hour bench-database bench-locks bench-block profile bench-textbook-release bench-node bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -167,6 +167,10 @@ bench-actors: ## compare the runtime with Erlang, protoactor and goroutines (Lin
 bench-savina: ## compare the runtime with Erlang on the Savina suite (Linux, 5 minutes); ROUNDS=5 ONLY=regexp CHECK=20 ARGS=-help
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/savina $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(ONLY),-only '$(ONLY)') $(if $(CHECK),-check $(CHECK)) $(ARGS)
+
+bench-width: ## measure every route, message and command at two sizes (Linux, 10 minutes); ONLY=regexp ARGS=-help
+	@sh scripts/machine.sh
+	@$(GO) run ./bench/width $(if $(ONLY),-only '$(ONLY)') $(ARGS)
 
 KITH_BENCH_CENTRIFUGO ?= $(abspath $(OUT))/centrifugo
 $(abspath $(OUT))/centrifugo:

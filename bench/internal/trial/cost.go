@@ -27,24 +27,33 @@ func Run(all []*Process, results ...any) (Cost, error) {
 	return Cost{CPU: after - before, Wall: wall}, err
 }
 
-// cpuOf sums the time on a processor, in user and kernel mode, of all threads.
 func cpuOf(all []*Process) (sum time.Duration, _ error) {
 	for _, p := range all {
-		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", p.cmd.Process.Pid))
-		if len(threads) == 0 {
-			return 0, fmt.Errorf("process %d has no scheduler statistics in /proc", p.cmd.Process.Pid)
+		spent, err := CPU(p.cmd.Process.Pid)
+		if err != nil {
+			return 0, err
 		}
-		for _, path := range threads {
-			var spent time.Duration
-			text, err := os.ReadFile(path)
-			if err == nil {
-				_, err = fmt.Sscan(string(text), &spent)
-			}
-			if err != nil {
-				return 0, err
-			}
-			sum += spent
+		sum += spent
+	}
+	return sum, nil
+}
+
+// CPU sums the time on a processor, in user and kernel mode, of all threads of a process.
+func CPU(pid int) (sum time.Duration, _ error) {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
+	if len(threads) == 0 {
+		return 0, fmt.Errorf("process %d has no scheduler statistics in /proc", pid)
+	}
+	for _, path := range threads {
+		var spent time.Duration
+		text, err := os.ReadFile(path)
+		if err == nil {
+			_, err = fmt.Sscan(string(text), &spent)
 		}
+		if err != nil {
+			return 0, err
+		}
+		sum += spent
 	}
 	return sum, nil
 }

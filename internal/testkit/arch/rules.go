@@ -229,6 +229,7 @@ var Folders = []Folder{
 		May: []string{"sdk/go/kith", "presence", "geo"},
 	},
 	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/sys/cgroup", "internal/node/database", "internal/node/doctor", "internal/node/membership", "internal/node/backing"}, everything...), Test: []string{"node/nodetest", "internal/node/pages"}},
+	{Path: "bench/width", Job: "measures every route, message and command at two sizes", May: append([]string{"bench/internal/trial", "internal/actor/durable", "internal/domain/greeting", "internal/testkit/binary", "internal/testkit/port", "internal/testkit/servers"}, everything...)},
 	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"bench/...", "cmd/command", "internal/work/backoff", "internal/domain/rest", "internal/testkit/port", "internal/testkit/servers", "internal/testkit/worldtest"}, everything...)},
 	{Path: "internal/testkit/arch", Job: "this"},
 	{Path: "internal/node/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"internal/registry/registrytest", "internal/testkit/worldtest"}, services...)},
