@@ -48,7 +48,8 @@ var socketRows = group{needs: []*part{places}, rows: []row{
 	flat(connects("{other}"), timed(movesOf("{other}"))).named("one friend"),
 	growing(timed(report("fixes", `"type":"fixes","fixes":[{backlog}]`).reachesAll(moved, aboutMe))),
 	growing(timed(user("POST /v1/fixes", `{"device":"phone","fixes":[{{fix}}]}`).has(`"accepted":1`).reachesAll(moved, aboutMe))),
-	flat(timed(action("ws still", func(c *call) {
+	// The first still after a fix tells the friends that the user has stopped.
+	growing(timed(action("ws still", func(c *call) {
 		report("still", fmt.Sprintf(`"type":"still","seq":%d`, c.nextSeq(c.expand("{me}"), 8))).run(c)
 	}))),
 	growing(message("radius", `"type":"radius","radius_m":5000`), timed(message("radius", `"type":"radius","radius_m":8000`).reaches("{me}", `"type":"friends"`))),

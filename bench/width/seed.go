@@ -185,8 +185,11 @@ func (s *seeder) encounter(user, other string) store.Encounter {
 func (s *seeder) greetings(hubs []string) {
 	for _, h := range hubs {
 		inParallel(s.size.greetings(), func(i int) {
+			sender := s.size.greeter(i)
+			change := model.MeetingChange{Until: s.now + 7_200_000, Name: new("Kim"), Pool: new(pool)}
+			must(s.db.OptIn(s.ctx, s.id(sender), store.OptIn{MeetingChange: change, Now: s.now, Tick: s.now, Pools: model.NewPools([]string{pool})}))
 			opening := greeting.Opening{Text: "Hello", Own: greeting.Profile{Name: "Kim"}}
-			must(s.db.SendGreeting(s.ctx, s.encounter(s.size.stranger(i), h), opening, store.DeliverRequest))
+			must(s.db.SendGreeting(s.ctx, s.encounter(sender, h), opening, store.DeliverRequest))
 		})
 	}
 }
@@ -214,11 +217,18 @@ func (s *seeder) actors([]string) {
 			all = append(all, durable.Op{Row: durable.Row{Kind: kind, Key: fmt.Sprint("k", i)}})
 		}
 	}
-	for ops := range slices.Chunk(all, 500) {
-		for i, loaded := range must(s.db.ApplyDurable(s.ctx, ops, s.now)) {
-			ops[i].Action, ops[i].Tenure, ops[i].State = durable.Write, loaded.Tenure, []byte(`{"total":1}`)
-			ops[i].Users = []presence.PublicID{presence.PublicID(resident(s.random.IntN(s.size.users())))}
-		}
-		must(s.db.ApplyDurable(s.ctx, ops, s.now))
+	for i, loaded := range s.apply(all) {
+		all[i].Action, all[i].Tenure, all[i].State = durable.Write, loaded.Tenure, []byte(`{"total":1}`)
+		all[i].Users = []presence.PublicID{presence.PublicID(resident(s.random.IntN(s.size.users())))}
 	}
+	s.apply(all)
+}
+
+// apply repeats ApplyDurable, which takes only as many operations as fit into a transaction.
+func (s *seeder) apply(ops []durable.Op) (outcomes []*durable.Outcome) {
+	for len(outcomes) < len(ops) {
+		rest := ops[len(outcomes):]
+		outcomes = append(outcomes, must(s.db.ApplyDurable(s.ctx, rest[:min(len(rest), 200)], s.now))...)
+	}
+	return outcomes
 }

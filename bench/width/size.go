@@ -29,6 +29,9 @@ func (n size) String() string {
 func resident(i int) string          { return "u" + strconv.Itoa(i) }
 func (n size) stranger(i int) string { return resident(int(n) + i) }
 
+// A greeter is not listed, so that a hub never greets one.
+func (n size) greeter(i int) string { return n.stranger(n.strangers() + i) }
+
 // A hub is a user who has much of everything, and makes a row's calls.
 func hub(i int) string { return "hub" + strconv.Itoa(i) }
 
