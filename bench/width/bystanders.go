@@ -23,7 +23,12 @@ type bystanders struct {
 func (w *world) connectBystanders(ctx context.Context) *bystanders {
 	b := &bystanders{world: w, sockets: make([]*socket, 2*couples)}
 	uncounted := new(atomic.Int64)
-	inParallel(len(b.sockets), func(i int) { b.sockets[i] = w.connect(ctx, bystander(i), uncounted) })
+	inParallel(len(b.sockets), func(i int) {
+		b.sockets[i] = w.connect(ctx, bystander(i), uncounted)
+		// A probe that failed before a restart has left its hide or its SOS in the database.
+		b.sockets[i].ask(ctx, `"type":"share","mode":"exact"`)
+		b.sockets[i].ask(ctx, `"type":"sos","on":false`)
+	})
 	return b
 }
 
