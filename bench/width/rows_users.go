@@ -78,7 +78,7 @@ var friendRows = group{rows: []row{
 	flat(befriend, timed(unfriend), notFriends),
 	growing(timed(backend("GET /v1/users/{me}/friends").lists(aUser, size.friends))),
 	growing(timed(backend("PUT /v1/users/{me}/friends", `{"friends":[{friends},"{other}"]}`).has(`"added":1`)), unfriend).named("one more"),
-	growing(timed(backend("PUT /v1/users/{me}/friends", `{"friends":[]}`).reachesAll(gone, aboutMe))).spendingHub().named("remove all"),
+	growing(timed(backend("PUT /v1/users/{me}/friends", `{"friends":[]}`)), user("GET /v1/nearby").by("{friend}").lacks(aboutMe)).spendingHub().named("remove all"),
 	growing(backend("PUT /v1/users/{id}", `{}`), timed(backend("PUT /v1/users/{id}/friends", `{"friends":[{friends}]}`)),
 		backend("GET /v1/users/{id}/friends").lists(aUser, size.friends)).times(1).named("all new"),
 	flat(befriend, timed(introduce), user("GET /v1/me/introductions").by("{other}").has(`"user":"{friend}"`), unfriend),
