@@ -19,7 +19,7 @@ type schedule = job.Schedule
 var dialect = sqlstore.Dialect{
 	NowMillis: "CAST(unixepoch('subsec') * 1000 AS INTEGER)",
 	RandomID:  "randomblob(16)",
-	JSONArray: "json_each(?1)",
+	JSONArray: "jsonb_each(?1)",
 	Among:     "IN (%s)",
 	Failed:    func(err error) bool { return primary(err) != 0 },
 }

@@ -20,6 +20,8 @@ type Meter struct {
 	Read       atomic.Int64 // rows that queries returned
 	Written    atomic.Int64 // rows inserted, updated or deleted
 	Steps      atomic.Int64 // instructions of SQLite's virtual machine, which reveal scans that return few rows
+
+	record func(statement string) // if set, nothing is counted
 }
 
 // connection is used by one goroutine at a time, as SQLite's connection is.
@@ -40,8 +42,15 @@ func init() {
 }
 
 // Watch counts the work of the connections that are opened to file during the rest of the test.
-func Watch(t testing.TB, file string) *Meter {
-	m, key := new(Meter), "file:"+(&url.URL{Path: file}).EscapedPath()
+func Watch(t testing.TB, file string) *Meter { return watch(t, file, new(Meter)) }
+
+// Record is like Watch, but instead of counting it passes each statement to record, on the goroutine that starts it.
+func Record(t testing.TB, file string, record func(statement string)) {
+	watch(t, file, &Meter{record: record})
+}
+
+func watch(t testing.TB, file string, m *Meter) *Meter {
+	key := "file:" + (&url.URL{Path: file}).EscapedPath()
 	meters.Store(key, m)
 	t.Cleanup(func() { meters.Delete(key) })
 	return m
@@ -53,19 +62,32 @@ func attach(conn sqlite.ExecQuerierContext, dsn string) error {
 	if !watched {
 		return nil
 	}
-	db := uintptr(reflect.ValueOf(conn).Elem().FieldByName("db").Uint()) // the driver does not export tracing
+	db := handleOf(conn)
 	connections.Store(db, &connection{meter: m.(*Meter)})
 	tls := libc.NewTLS()
 	defer tls.Close()
+	var events uint32 = lib.SQLITE_TRACE_ROW | lib.SQLITE_TRACE_PROFILE
+	if m.(*Meter).record != nil {
+		events = lib.SQLITE_TRACE_STMT
+	}
 	callback := trace // the translated C code takes a func value as an integer
-	lib.Xsqlite3_trace_v2(tls, db, lib.SQLITE_TRACE_ROW|lib.SQLITE_TRACE_PROFILE, *(*uintptr)(unsafe.Pointer(&callback)), db)
+	lib.Xsqlite3_trace_v2(tls, db, events, *(*uintptr)(unsafe.Pointer(&callback)), db)
 	return nil
 }
 
-// trace is called for each row, and when a statement ends.
+// handleOf returns SQLite's handle of a connection, which the driver does not export.
+func handleOf(conn any) uintptr {
+	return uintptr(reflect.ValueOf(conn).Elem().FieldByName("db").Uint())
+}
+
+// trace is called when a statement begins, for each row, and when it ends.
 func trace(tls *libc.TLS, event uint32, db, statement, _ uintptr) int32 {
 	found, _ := connections.Load(db)
 	c := found.(*connection)
+	if event == lib.SQLITE_TRACE_STMT {
+		c.meter.record(libc.GoString(lib.Xsqlite3_sql(tls, statement)))
+		return 0
+	}
 	if event == lib.SQLITE_TRACE_ROW {
 		c.meter.Read.Add(1)
 		return 0

@@ -28,8 +28,8 @@ func endNotificationsAbout(ctx context.Context, tx Tx, user presence.UserID) err
 
 // endNotificationsBetween queues the end of the notifications about user for others, and about
 // others for user. The transaction has locked all of them.
-func (l *loggedTx) endNotificationsBetween(user presence.UserID, others batch) {
-	with, listed := l.db.withBatch("id"), l.db.among("SELECT id FROM batch")
+func (l *loggedTx) endNotificationsBetween(user presence.UserID, others idBatch) {
+	with, listed := l.db.withIDs(), l.db.among("SELECT id FROM batch")
 	// The additions keep the planner from reading all messages about a user, or all events of a webhook.
 	subscriptions := "SELECT s.id FROM push_subscription s WHERE s.user " + l.db.among("SELECT id FROM batch UNION ALL SELECT ?2")
 	l.later(with+"UPDATE push_message"+markEnded+"subscription "+l.db.among(subscriptions)+` AND

@@ -29,11 +29,11 @@ func (db *DB) AddDrops(ctx context.Context, drops map[presence.UserID][]model.Dr
 		if err != nil {
 			return err
 		}
-		_, err = tx.ExecContext(ctx, db.withBatch("id")+`DELETE FROM dropped WHERE (user, device) IN (
+		_, err = tx.ExecContext(ctx, db.withIDs()+`DELETE FROM dropped WHERE (user, device) IN (
 			SELECT user, device FROM (
 				SELECT user, device, row_number() OVER (PARTITION BY user ORDER BY latest DESC, device) AS n
 				FROM dropped WHERE user IN (SELECT id FROM batch)) ranked
-			WHERE n > ?)`, userBatch(users), store.MaxDrops)
+			WHERE n > ?)`, idBatch(users).json(), store.MaxDrops)
 		return err
 	})
 }

@@ -111,10 +111,18 @@ func (l *loggedTx) runAlone(ctx context.Context, one ...*member) error {
 	if err := l.flush(ctx, Statement{Query: "SAVEPOINT member"}); err != nil {
 		return err
 	}
-	if err := l.attempt(ctx, one[0]); err != nil || one[0].err == nil {
+	m := one[0]
+	if err := l.attempt(ctx, m); err != nil {
 		return err
 	}
-	return l.flush(ctx, Statement{Query: "ROLLBACK TO SAVEPOINT member"})
+	if m.err != nil {
+		return l.flush(ctx, Statement{Query: "ROLLBACK TO SAVEPOINT member"})
+	}
+	// Within a savepoint, SQLite copies each page before it changes it. The queued writes are never undone alone.
+	if m.kind == large {
+		l.pending = slices.Insert(l.pending, 0, Statement{Query: "RELEASE SAVEPOINT member"})
+	}
+	return nil
 }
 
 // attempt runs m. Its error goes to m.err, and discards what m has queued and recorded. attempt

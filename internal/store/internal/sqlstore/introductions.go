@@ -120,10 +120,10 @@ func introducedRequests(friend string) string {
 }
 
 // withdrawIntroduced withdraws the requests that depend on friendships of user that are about to end.
-func (l *loggedTx) withdrawIntroduced(ctx context.Context, user presence.UserID, friends batch) error {
+func (l *loggedTx) withdrawIntroduced(ctx context.Context, user presence.UserID, friends idBatch) error {
 	var all []store.PairChange
 	if err := readAll(ctx, l, collect(&all, func(c *store.PairChange) []any { return []any{&c.A.ID, &c.B.ID, &c.A.Public, &c.B.Public} },
-		l.db.withBatch("id")+"SELECT asker, asked, (SELECT public FROM user WHERE id = asker), (SELECT public FROM user WHERE id = asked)"+
+		l.db.withIDs()+"SELECT asker, asked, (SELECT public FROM user WHERE id = asker), (SELECT public FROM user WHERE id = asked)"+
 			introducedRequests(l.db.among("SELECT id FROM batch")), friends.json(), int64(user))); err != nil {
 		return err
 	}

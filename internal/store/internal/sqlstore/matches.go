@@ -119,13 +119,13 @@ func (p *pair) acceptConversations(all conversations, byOperator bool) error {
 
 // silenceMatches follows the end of user's friendships with others. Former matches among them can then
 // not greet the user, as after a decline. With both, the user cannot greet them either.
-func (l *loggedTx) silenceMatches(user presence.UserID, others batch, now presence.Millis, both bool) {
+func (l *loggedTx) silenceMatches(user presence.UserID, others idBatch, now presence.Millis, both bool) {
 	directions := []string{"id, ?2"}
 	if both {
 		directions = append(directions, "?2, id")
 	}
 	for _, askerAndAsked := range directions {
-		l.later(l.db.withBatch("id")+"INSERT INTO greeting (asker, asked, quiet, expires) SELECT "+askerAndAsked+", ?3, ?3 FROM batch WHERE "+
+		l.later(l.db.withIDs()+"INSERT INTO greeting (asker, asked, quiet, expires) SELECT "+askerAndAsked+", ?3, ?3 FROM batch WHERE "+
 			matchedEitherWay("batch.id", "?2")+" ON CONFLICT (asker, asked) DO UPDATE SET quiet = ?3, expires = ?3",
 			others.json(), int64(user), int64(now+greetingRetention))
 	}

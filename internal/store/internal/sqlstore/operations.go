@@ -203,7 +203,7 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 	m.do = func(ctx context.Context, tx *loggedTx) (err error) {
 		p.ctx, p.tx = ctx, tx
 		if introduced {
-			if err := tx.withdrawIntroduced(ctx, p.a.ID, batch{{int64(p.b.ID)}}); err != nil {
+			if err := tx.withdrawIntroduced(ctx, p.a.ID, idBatch{p.b.ID}); err != nil {
 				return err
 			}
 		}
@@ -217,7 +217,7 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 			err = p.withdraw(hidden, out)
 		}
 		if err == nil && out.Ended && inSOS {
-			err = tx.forgetSOSViewers(ctx, p.a.ID, batch{{int64(p.b.ID)}})
+			err = tx.forgetSOSViewers(ctx, p.a.ID, idBatch{p.b.ID})
 		}
 		if err == nil && op == store.Remove && unrelated {
 			p.recordRemovalInGap()
@@ -290,7 +290,7 @@ func (p *pair) do(op store.Op) (out store.Outcome, err error) {
 	case store.Remove, store.Separate:
 		if p.friends {
 			// A backend does not say which of the two has asked for it.
-			p.tx.silenceMatches(p.a.ID, batch{{int64(p.b.ID)}}, p.now, op == store.Separate)
+			p.tx.silenceMatches(p.a.ID, idBatch{p.b.ID}, p.now, op == store.Separate)
 			return p.end(op), nil
 		}
 		p.unask(&p.asked, p.a, p.b)
@@ -419,7 +419,7 @@ func (p *pair) end(op store.Op) store.Outcome {
 	if !op.ByOperator() {
 		p.recordRemoval()
 	}
-	p.tx.endNotificationsBetween(p.a.ID, batch{{int64(p.b.ID)}})
+	p.tx.endNotificationsBetween(p.a.ID, idBatch{p.b.ID})
 	rev := p.tx.nextRev()
 	return store.Outcome{Ended: true, A: endedWith(p.b, rev), B: endedWith(p.a, rev)}
 }

@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"slices"
 
@@ -22,14 +21,19 @@ func (db *DB) ReplaceFriends(ctx context.Context, user presence.PublicID, friend
 	if slices.Contains(friends, user) {
 		return store.Replacement{}, store.ErrSelf
 	}
+	counted, err := db.countFriendsAhead(ctx, user, friends)
+	if err != nil {
+		return store.Replacement{}, err
+	}
 	var r replacer
 	caller := ctx
-	err := db.submit(ctx, &member{scope: ofUsers().searching(userNamed, string(user)), kind: large, do: func(ctx context.Context, tx *loggedTx) error {
+	err = db.submit(ctx, &member{scope: ofUsers().searching(userNamed, string(user)), kind: large, do: func(ctx context.Context, tx *loggedTx) error {
 		u, err := byPublic(ctx, tx, user)
 		if err != nil {
 			return err
 		}
-		r = replacer{ctx: ctx, tx: tx, user: u.Ref(), now: presence.Millis(job.Clock(caller)().UnixMilli()), restores: ending.Restores(caller)}
+		now := presence.Millis(job.Clock(caller)().UnixMilli())
+		r = replacer{ctx: ctx, tx: tx, user: u.Ref(), now: now, counted: counted, restores: ending.Restores(caller)}
 		return r.replace(caller, friends)
 	}})
 	if err != nil {
@@ -38,8 +42,7 @@ func (db *DB) ReplaceFriends(ctx context.Context, user presence.PublicID, friend
 	return r.Replacement, nil
 }
 
-// replacer is the transaction of ReplaceFriends. It writes the table friendship with at most
-// three statements, however long the list is.
+// replacer is the transaction of ReplaceFriends. It writes the table friendship in batches.
 type replacer struct {
 	store.Replacement
 	ctx  context.Context
@@ -47,6 +50,7 @@ type replacer struct {
 	user store.UserRef
 	now  presence.Millis
 
+	counted  friendCounts
 	restores bool // friendships that users have ended
 }
 
@@ -74,12 +78,12 @@ func (r *replacer) replace(caller context.Context, friends []presence.PublicID) 
 	if err != nil {
 		return err
 	}
-	var others []presence.UserID
-	var ended batch
+	var ended idBatch
 	for _, f := range surplus {
-		others = append(others, f.Friend)
-		ended.add(int64(f.Friend))
+		ended = append(ended, f.Friend)
 	}
+	slices.Sort(ended) // neighbors share the pages of an index
+	others := slices.Clone(ended)
 	for _, p := range candidates {
 		others = append(others, p.b.ID)
 	}
@@ -109,17 +113,24 @@ func (r *replacer) replace(caller context.Context, friends []presence.PublicID) 
 }
 
 func (r *replacer) current() (map[presence.PublicID]*model.Friendship, error) {
-	var list []friend
-	err := readAll(r.ctx, r.tx.Tx, r.tx.db.readFriends(r.user.ID, &list))
+	expression, text := joinedFriendships, ""
+	if r.tx.db.dialect.FriendLists {
+		expression = storedFriends
+	}
+	if err := r.tx.QueryRowContext(r.ctx, "SELECT "+expression, int64(r.user.ID)).Scan(&text); err != nil {
+		return nil, err
+	}
+	list, err := parseFriendships(text, func(*friend) {})
 	all := make(map[presence.PublicID]*model.Friendship, len(list))
 	for i := range list {
-		all[list[i].Public] = &list[i].Friendship
+		all[list[i].Public] = &list[i]
 	}
 	return all, err
 }
 
 // remove is pair.end for many friends.
-func (r *replacer) remove(friends map[presence.PublicID]*model.Friendship, ids batch) {
+func (r *replacer) remove(friends map[presence.PublicID]*model.Friendship, ids idBatch) {
+	r.Changes = slices.Grow(r.Changes, len(friends))
 	for _, f := range friends {
 		r.tx.keep(r.user.ID, f.Friend, f.Mine)
 		r.tx.keep(f.Friend, r.user.ID, f.Theirs)
@@ -136,7 +147,7 @@ func (r *replacer) remove(friends map[presence.PublicID]*model.Friendship, ids b
 	r.tx.silenceMatches(r.user.ID, ids, r.now, true)
 	list, listed := ids.json(), " "+r.tx.db.among("SELECT id FROM batch")
 	for _, t := range unfriended {
-		from := r.tx.db.withBatch("id") + "DELETE FROM " + t.name + " WHERE "
+		from := r.tx.db.withIDs() + "DELETE FROM " + t.name + " WHERE "
 		r.tx.later(from+t.a+" = ?2 AND "+t.b+listed, list, int64(r.user.ID))
 		r.tx.later(from+t.b+" = ?2 AND "+t.a+listed, list, int64(r.user.ID))
 	}
@@ -144,6 +155,7 @@ func (r *replacer) remove(friends map[presence.PublicID]*model.Friendship, ids b
 
 func (r *replacer) add(names []presence.PublicID, candidates map[presence.PublicID]*pair) error {
 	var plain []store.ImportedPair
+	var plainRows batch
 	var restored []edge
 	for _, name := range names {
 		p := candidates[name]
@@ -156,6 +168,7 @@ func (r *replacer) add(names []presence.PublicID, candidates map[presence.Public
 		if restoring {
 			p.prospect.removed = false // the records of the whole list are deleted at once
 		}
+		queued := r.tx.friendships
 		out, err := p.apply(store.Befriend)
 		switch {
 		case errors.Is(err, store.ErrBlocked), errors.Is(err, store.ErrRemoved), errors.Is(err, store.ErrTooMany):
@@ -164,6 +177,9 @@ func (r *replacer) add(names []presence.PublicID, candidates map[presence.Public
 		case err != nil:
 			return err
 		case unrelated:
+			// The shares are the default, so a short row replaces the two that apply has queued.
+			r.tx.friendships = queued
+			plainRows.add(int64(p.b.ID), out.A.Rev)
 			plain = append(plain, store.ImportedPair{p.a, p.b})
 		default:
 			r.Changes = append(r.Changes, store.Change{Pair: &store.PairChange{Op: store.Befriend, A: r.user, B: p.b, Outcome: out, GreetingIDs: p.greetingIDs}})
@@ -175,40 +191,23 @@ func (r *replacer) add(names []presence.PublicID, candidates map[presence.Public
 	}
 	r.tx.forgetRemovals(restored...)
 	if plain != nil {
+		r.insertPlain(plainRows)
 		r.Changes = append(r.Changes, store.Change{Imported: plain})
 	}
 	return nil
 }
 
-// candidates is pair.read and pair.readProspect for many users, none of whom is a friend.
-// It does not count the user's own friends, which the length of the list bounds.
-func (r *replacer) candidates(names []presence.PublicID) (map[presence.PublicID]*pair, error) {
-	var list batch
-	for _, name := range names {
-		list.add(string(name))
+// plainBatch is the number of friendships in one INSERT. Until a statement ends, SQLite keeps a copy
+// of each page that it has changed, and each friend's row lies on another page.
+const plainBatch = 100
+
+// insertPlain queues new friendships with the default shares, given each friend and revision.
+func (r *replacer) insertPlain(rows batch) {
+	insert := r.tx.db.withBatch("other", "r") + "INSERT INTO friendship (user, friend, rev, since) SELECT a, b, r, " + sinceFriendship("?3") +
+		" FROM (SELECT ?2 AS a, other AS b, r FROM batch UNION ALL SELECT other, ?2, r FROM batch) sides"
+	for some := range slices.Chunk(rows, plainBatch) {
+		r.tx.later(insert, some.json(), int64(r.user.ID), int64(r.now))
 	}
-	kept := func(where string) (columns string) {
-		for _, c := range [...]string{"mode", "until", "then_mode"} {
-			columns += ", coalesce((SELECT " + c + " FROM kept WHERE " + where + "), 0)"
-		}
-		return columns
-	}
-	all := make(map[presence.PublicID]*pair, len(names))
-	return all, ScanAll(r.ctx, r.tx, func(rows *sql.Rows) error {
-		p := &pair{ctx: r.ctx, tx: r.tx, now: r.now, a: r.user, prospect: new(prospect)}
-		a, b := &p.prospect.kept[0], &p.prospect.kept[1]
-		err := rows.Scan(&p.b.ID, &p.b.Public, &p.prospect.friends[1], &p.asked, &p.wasAsked, &p.blocks, &p.blocked,
-			&a.Mode, &a.Until, &a.Then, &b.Mode, &b.Until, &b.Then, &p.prospect.greeted, &p.prospect.removed)
-		all[p.b.Public] = p
-		return err
-	}, r.tx.db.withBatch("name TEXT")+`, known AS MATERIALIZED (SELECT name, (SELECT id FROM user WHERE public = batch.name) AS b FROM batch)
-		SELECT b, name, `+r.tx.db.friendLoad("b", "0")+`,
-		coalesce((SELECT 1 + stranger FROM request WHERE asker = ?2 AND asked = b), 0),
-		coalesce((SELECT 1 + stranger FROM request WHERE asker = b AND asked = ?2), 0),
-		coalesce((SELECT 1 + stranger FROM blocked WHERE user = ?2 AND other = b), 0),
-		coalesce((SELECT 1 + stranger FROM blocked WHERE user = b AND other = ?2), 0)`+
-		kept("user = ?2 AND friend = b")+kept("user = b AND friend = ?2")+", "+greetedEitherWay("?2", "b")+", "+removedEitherWay("?2", "b")+
-		" FROM known WHERE b IS NOT NULL", list.json(), int64(r.user.ID))
 }
 
 func (r *replacer) log(op store.Op, other store.UserRef, out store.Outcome) {

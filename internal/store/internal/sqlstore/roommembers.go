@@ -18,7 +18,7 @@ func belongs(user string) string {
 // It finds the rows of selectKeptCurbs from the viewer's side.
 func (db *DB) selectRestricting() string {
 	viewers := db.among("SELECT id FROM batch")
-	return db.withBatch("id") + `SELECT member FROM (
+	return db.withIDs() + `SELECT member FROM (
 		SELECT friend AS member FROM friendship WHERE user ` + viewers + ` AND (their_mode <> 0 OR their_until <> 0)
 		UNION SELECT user FROM kept WHERE friend ` + viewers + `
 		UNION SELECT user FROM blocked WHERE other ` + viewers + `
@@ -34,7 +34,7 @@ func (db *DB) SomeRoomMembers(ctx context.Context, key model.RoomKey, members, v
 	return db.readMembers(ctx, key, nil, now, func(ctx context.Context, tx Tx, rows *[]memberRow) error {
 		users := slices.Concat(members, viewers)
 		if len(viewers) > 0 {
-			if err := readAll(ctx, tx, collect(&users, func(id *presence.UserID) []any { return []any{id} }, db.selectRestricting(), userBatch(viewers), int64(key))); err != nil {
+			if err := readAll(ctx, tx, collect(&users, func(id *presence.UserID) []any { return []any{id} }, db.selectRestricting(), idBatch(viewers).json(), int64(key))); err != nil {
 				return err
 			}
 		}
@@ -43,7 +43,7 @@ func (db *DB) SomeRoomMembers(ctx context.Context, key model.RoomKey, members, v
 		}
 		// The addition makes the planner start from the users, and not from the room.
 		return readAll(ctx, tx, collect(rows, (*memberRow).fields,
-			db.withBatch("id")+selectMembers+"s.room + 0 = ?2 AND s.user "+db.among("SELECT id FROM batch"), userBatch(users), int64(key)))
+			db.withIDs()+selectMembers+"s.room + 0 = ?2 AND s.user "+db.among("SELECT id FROM batch"), idBatch(users).json(), int64(key)))
 	})
 }
 

@@ -9,13 +9,13 @@ import (
 
 // forgetSOSViewers records that user and others, whose friendships end, no longer have each other's SOS.
 // Clients drop the SOS of a former friend, so one who returns must be told again.
-func (l *loggedTx) forgetSOSViewers(ctx context.Context, user presence.UserID, others batch) error {
+func (l *loggedTx) forgetSOSViewers(ctx context.Context, user presence.UserID, others idBatch) error {
 	type call struct {
 		sender presence.UserID
 		sosRow
 	}
 	var calls []call
-	query := l.db.withBatch("id") + "SELECT user, viewers FROM sos WHERE user " + l.db.among("SELECT id FROM batch UNION ALL SELECT ?2")
+	query := l.db.withIDs() + "SELECT user, viewers FROM sos WHERE user " + l.db.among("SELECT id FROM batch UNION ALL SELECT ?2")
 	if err := readAll(ctx, l, collect(&calls, func(c *call) []any { return []any{&c.sender, &c.viewers} }, query, others.json(), int64(user))); err != nil {
 		return err
 	}
@@ -27,8 +27,8 @@ func (l *loggedTx) forgetSOSViewers(ctx context.Context, user presence.UserID, o
 			}
 		}
 		if forget(user); c.sender == user {
-			for _, row := range others {
-				forget(presence.UserID(row[0].(int64)))
+			for _, other := range others {
+				forget(other)
 			}
 		}
 		viewers, _ := json.Marshal(told, json.Deterministic(true)) // cannot fail on integers

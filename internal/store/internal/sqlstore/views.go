@@ -10,14 +10,6 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-func userBatch(users []presence.UserID) string {
-	rows := make(batch, 0, len(users))
-	for _, user := range users {
-		rows.add(user)
-	}
-	return rows.json()
-}
-
 // Views implements store.StoredViews.
 func (db *DB) Views(ctx context.Context, users []presence.UserID) (all []store.View, err error) {
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
@@ -36,8 +28,8 @@ func (db *DB) Views(ctx context.Context, users []presence.UserID) (all []store.V
 				v.Homes = append(v.Homes, home)
 			}
 			return err
-		}, db.withBatch("id")+"SELECT user, friend, session, home FROM told WHERE near = 1 AND user "+db.among("SELECT id FROM batch")+
-			" ORDER BY user, friend", userBatch(users))
+		}, db.withIDs()+"SELECT user, friend, session, home FROM told WHERE near = 1 AND user "+db.among("SELECT id FROM batch")+
+			" ORDER BY user, friend", idBatch(users).json())
 	})
 	return all, err
 }
@@ -45,8 +37,8 @@ func (db *DB) Views(ctx context.Context, users []presence.UserID) (all []store.V
 // MoveViews implements store.StoredViews.
 func (db *DB) MoveViews(ctx context.Context, home store.Home, users []presence.UserID) error {
 	return writeByUser(ctx, db, Write{Lock: Owners, Background: true, Unsynced: true}, users, sameUser, func(ctx context.Context, tx Tx, users []presence.UserID) error {
-		_, err := tx.ExecContext(ctx, db.withBatch("id")+"UPDATE told SET home = ?2 WHERE near = 1 AND home <> ?2 AND user "+
-			db.among("SELECT id FROM batch"), userBatch(users), int64(home))
+		_, err := tx.ExecContext(ctx, db.withIDs()+"UPDATE told SET home = ?2 WHERE near = 1 AND home <> ?2 AND user "+
+			db.among("SELECT id FROM batch"), idBatch(users).json(), int64(home))
 		return err
 	})
 }
