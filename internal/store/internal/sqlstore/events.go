@@ -177,15 +177,15 @@ func (db *DB) Told(ctx context.Context, after presence.UserID, limit int) (all [
 // back under the same public id must not begin with a lower n.
 func (db *DB) partForever(ctx context.Context, tx Tx, id presence.UserID) error {
 	const pairs = " FROM told t WHERE (t.user = ?1 OR t.friend = ?1)"
-	var last int64
-	if err := tx.QueryRowContext(ctx, "SELECT coalesce(max(id), 0) FROM event").Scan(&last); err != nil {
+	last, err := lastEvent(ctx, tx)
+	if err != nil {
 		return err
 	}
 	to, err := subscribers(ctx, tx)
 	if err != nil {
 		return err
 	}
-	if err := db.eraseNotifications(ctx, tx, to, id); err != nil {
+	if err := eraseNotifications(ctx, tx, to, id); err != nil {
 		return err
 	}
 	now := db.dialect.NowMillis
@@ -206,4 +206,9 @@ func (db *DB) partForever(ctx context.Context, tx Tx, id presence.UserID) error 
 		"DELETE FROM event WHERE user = ?1 AND friend IN (0, ?1)", // alerts
 		"DELETE FROM told WHERE (user, friend) IN (SELECT t.user, t.friend"+pairs+")",
 	)
+}
+
+func lastEvent(ctx context.Context, q Queryer) (id int64, err error) {
+	err = q.QueryRowContext(ctx, "SELECT coalesce(max(id), 0) FROM event").Scan(&id)
+	return id, err
 }

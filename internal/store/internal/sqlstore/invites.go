@@ -133,7 +133,8 @@ func (r *roomTx) readmitGuest(token store.Secret) (model.Stay, error) {
 }
 
 func (r *roomTx) forgetGuests() error {
-	oldest, err := ScanColumn[int64](r.ctx, r.tx, "SELECT user FROM stay WHERE room = ? AND here = 0 AND user >= "+firstGuest+" ORDER BY visit DESC LIMIT ? OFFSET ?", r.key(), math.MaxInt32, maxAway-1)
+	// The addition keeps PostgreSQL from reading the guests of all rooms.
+	oldest, err := ScanColumn[int64](r.ctx, r.tx, "SELECT user FROM stay WHERE room = ? AND here = 0 AND user + 0 >= "+firstGuest+" ORDER BY visit DESC LIMIT ? OFFSET ?", r.key(), math.MaxInt32, maxAway-1)
 	if err != nil {
 		return err
 	}

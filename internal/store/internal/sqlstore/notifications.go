@@ -128,18 +128,14 @@ func (db *DB) dueNotifications(ctx context.Context, tx Tx, queue int64, limit in
 	return events, db.checkDeliveries(ctx, tx, checks, presence.Millis(time.Now().UnixMilli()))
 }
 
-// eraseNotifications deletes the webhooks' notifications, greetings, replies and reports that involve a user. No
-// index starts with the recipient, so those for the user are found through the first event of each pair.
-func (db *DB) eraseNotifications(ctx context.Context, tx Tx, webhooks []subscriber, id presence.UserID) error {
+// eraseNotifications deletes the webhooks' notifications, greetings, replies and reports that involve a user.
+func eraseNotifications(ctx context.Context, tx Tx, webhooks []subscriber, id presence.UserID) error {
 	for _, w := range webhooks {
 		replies := strings.HasSuffix(w.Name, queueKinds[replyQueue].suffix)
 		if w.Alerts&(store.NotificationEvents|queueKinds[strangerQueue].events) == 0 && !replies {
 			continue
 		}
-		for _, pairs := range [...]string{
-			"user = ?1",
-			"friend = ?1 AND user " + db.among("SELECT user FROM event WHERE webhook = ?2 AND due IS NOT NULL AND friend = ?1"),
-		} {
+		for _, pairs := range [...]string{"user = ?1", "friend = ?1 AND body <> ''"} { // the index event_recipient has only events with a body
 			if _, err := tx.ExecContext(ctx, "DELETE FROM event WHERE "+pairs+" AND webhook + 0 = ?2", int64(id), w.id); err != nil {
 				return err
 			}

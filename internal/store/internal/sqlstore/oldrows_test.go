@@ -36,10 +36,10 @@ func acrossOldRows(t *testing.T, run func(t *testing.T, c *cleanup, migrate func
 		t.Run(driver, func(t *testing.T) {
 			t.Parallel()
 			c, address := &cleanup{t: t, postgres: driver == "pgx"}, sqlitetest.File(t)
-			direct, forget := "file:"+address+"?_pragma=busy_timeout(30000)", "DELETE FROM goose_db_version WHERE version_id = 53"
+			direct, forget := "file:"+address+"?_pragma=busy_timeout(30000)", "DELETE FROM goose_db_version WHERE version_id >= 53"
 			if c.postgres {
 				address = pgtest.URL(t)
-				direct, forget = address, "DELETE FROM kith_version WHERE version_id = 44"
+				direct, forget = address, "DELETE FROM kith_version WHERE version_id >= 44"
 			}
 			open := func() (db upgraded) {
 				var err error
@@ -60,7 +60,7 @@ func acrossOldRows(t *testing.T, run func(t *testing.T, c *cleanup, migrate func
 			defer c.sql.Close()
 			run(t, c, func() upgraded {
 				require.NoError(t, c.db.Close())
-				c.exec("ALTER TABLE choice DROP COLUMN idle_at;" + forget)
+				c.exec("ALTER TABLE choice DROP COLUMN idle_at; DROP INDEX event_recipient; DROP INDEX erasing_public;" + forget)
 				return open()
 			})
 		})
