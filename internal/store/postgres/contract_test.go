@@ -14,6 +14,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/internal/sqlstore"
+	"github.com/kith-nearby/kith/internal/store/internal/sqltest"
 	"github.com/kith-nearby/kith/internal/store/storetest"
 	"github.com/kith-nearby/kith/internal/testkit/dnstest"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
@@ -54,7 +55,9 @@ func openChecked(t *testing.T, address string) *DB {
 // reopener migrates the schemas of a store, and returns a function that opens it as if it
 // were new. The store must be closed before the next call.
 func reopener(t *testing.T, address string, o Options, schemas ...string) func(*testing.T) *DB {
-	require.NoError(t, open(t, address, o).Close())
+	migrating := o
+	migrating.tracer = nil // the statements of a migration may not fit the final schema
+	require.NoError(t, open(t, address, migrating).Close())
 	var restores []func(testing.TB)
 	for _, schema := range schemas {
 		restores = append(restores, pgtest.Snapshot(t, schema))
@@ -76,14 +79,24 @@ func (db *DB) SkipRevisions(t *testing.T, n uint64) (rev uint64) {
 
 func TestContract(t *testing.T) {
 	t.Parallel()
+	var workload sqltest.Workload
+	recorded := Options{tracer: pgtest.Recorder(workload.Record)}
 	address := pgtest.URL(t)
-	reopen := reopener(t, address, Options{}, address)
+	reopen := reopener(t, address, recorded, address)
 	pgtest.CheckOwners(t, address)
 	storetest.Run(t, func(t *testing.T) store.Database { return &tiered{DB: reopen(t), t: t} })
-}
-
-func TestDatabaseContract(t *testing.T) { storetest.RunDatabase(t, openChecked(t, pgtest.URL(t))) }
-
-func TestFriendSyncContract(t *testing.T) {
-	storetest.RunFriendSync(t, openChecked(t, pgtest.URL(t)))
+	t.Run("database", func(t *testing.T) { storetest.RunDatabase(t, reopen(t)) })
+	t.Run("sync", func(t *testing.T) { storetest.RunFriendSync(t, reopen(t)) })
+	t.Run("plans", func(t *testing.T) {
+		address := pgtest.URL(t)
+		require.NoError(t, open(t, address, Options{}).Close())
+		empty := pgtest.Snapshot(t, address)
+		sqltest.CallMethods(t, func(t *testing.T) sqltest.Store {
+			t.Cleanup(func() { empty(t) })
+			db := open(t, address, recorded)
+			pack := func() error { return db.PackHistory(t.Context(), true, func(string, int) {}) }
+			return sqltest.Store{DB: db, Direct: sqltest.Connect(t, "pgx", address), Pack: pack}
+		})
+		workload.CheckPostgres(t, address)
+	})
 }

@@ -34,6 +34,7 @@ type Options struct {
 	History HistoryOptions
 
 	values context.Context // of the call of Open, for migration.WithFuture; nil = none
+	tracer pgx.QueryTracer // for the test of query plans; nil = none
 
 	idsWithin   time.Duration // for history.idsWithin; 0 = one second
 	settingsFor time.Duration // how long a connection keeps its view of the server's settings; 0 = 10 s
@@ -137,6 +138,7 @@ func newDB(address string, o Options) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
+	config.Tracer = o.tracer
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	db := &DB{o: o, config: config, hosts: splitHosts(config), id: rand.Text()[:10], metrics: newMetrics()}

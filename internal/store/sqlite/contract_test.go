@@ -10,9 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/internal/sqltest"
 	"github.com/kith-nearby/kith/internal/store/storetest"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/internal/testkit/revtest"
+	"github.com/kith-nearby/kith/internal/testkit/sqlmeter"
 )
 
 func TestMain(m *testing.M) {
@@ -64,16 +66,25 @@ func openNew(t *testing.T, o Options) *DB {
 func (db *DB) SkipRevisions(t *testing.T, n uint64) uint64 { return revtest.SQLite(t, db.path)(n) }
 
 func TestContract(t *testing.T) {
+	var workload sqltest.Workload
+	open := func(t *testing.T, o Options) *DB {
+		file := emptyFile(t, "kith.db")
+		sqlmeter.Record(t, file, workload.Record)
+		return openAt(t, file, o)
+	}
 	t.Run("default", func(t *testing.T) {
-		storetest.Run(t, func(t *testing.T) store.Database { return openNew(t, Options{}) })
+		storetest.Run(t, func(t *testing.T) store.Database { return open(t, Options{}) })
 	})
 	t.Run("tiny", func(t *testing.T) {
-		storetest.RunHistory(t, func(t *testing.T) store.Database { return openNew(t, tiny) })
+		storetest.RunHistory(t, func(t *testing.T) store.Database { return open(t, tiny) })
 	})
-}
-
-func TestDatabaseContract(t *testing.T) { storetest.RunDatabase(t, openNew(t, Options{})) }
-
-func TestFriendSyncContract(t *testing.T) {
-	storetest.RunFriendSync(t, openNew(t, Options{}))
+	t.Run("database", func(t *testing.T) { storetest.RunDatabase(t, open(t, Options{})) })
+	t.Run("sync", func(t *testing.T) { storetest.RunFriendSync(t, open(t, Options{})) })
+	t.Run("plans", func(t *testing.T) {
+		sqltest.CallMethods(t, func(t *testing.T) sqltest.Store {
+			db := open(t, Options{Synchronous: "NORMAL", RecentRows: sqltest.RecentRows})
+			return sqltest.Store{DB: db, Direct: sqltest.Connect(t, "sqlite", db.path+"?_busy_timeout=30000")} // only a file: URL is recorded
+		})
+		workload.CheckSQLite(t, emptyFile(t, "plain.db"), emptyFile(t, "seeded.db"))
+	})
 }

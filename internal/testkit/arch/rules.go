@@ -110,11 +110,15 @@ var Folders = []Folder{
 	{Path: "internal/store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/domain/greeting", "internal/work/task", "internal/model"}},
 	{
 		Path: "internal/store/internal/sqlstore", Job: "the SQL that both databases share",
-		May: []string{"internal/store", "presence", "geo", "internal/domain/consent", "internal/domain/credential", "internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/domain/notify", "internal/domain/revision", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/storedactor", "internal/work/task", "internal/domain/trackerhome", "internal/domain/visibility", "internal/model"}, Test: []string{"internal/store/postgres", "internal/store/sqlite", "internal/store/storetest"},
+		May: []string{"internal/store", "presence", "geo", "internal/domain/consent", "internal/domain/credential", "internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/domain/notify", "internal/domain/revision", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/storedactor", "internal/work/task", "internal/domain/trackerhome", "internal/domain/visibility", "internal/model"}, Test: []string{"internal/store/internal/sqltest", "internal/store/postgres", "internal/store/sqlite", "internal/store/storetest"},
 	},
 	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"internal/store", "presence", "geo", "internal/model"}},
 	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
 	{Path: "internal/store/internal/catalog", Job: "compares the objects of a database with those that its migrations create"},
+	{
+		Path: "internal/store/internal/sqltest", Job: "fills the tables of a SQL store, and checks the plans of its statements; for tests",
+		May: []string{"internal/store", "internal/store/internal/sqlstore", "internal/testkit/sqlmeter", "presence", "internal/model"},
+	},
 	{Path: "internal/store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo", "internal/model"}},
 	{Path: "internal/domain/storedactor", Job: "the stored actors of an application, between the store and an operator", May: []string{"presence"}},
 	{Path: "internal/domain/trackerhome", Job: "the homes of phones without a socket, between a node and the store", May: []string{"presence", "internal/store", "internal/model"}},
@@ -251,7 +255,7 @@ var Folders = []Folder{
 	{Path: "internal/domain/visibility", Job: "decides who may see a position, and how precisely; pure", May: []string{"presence", "internal/model"}},
 	{Path: "internal/domain/greeting", Job: "the greetings between strangers and the reports about them, as types", May: []string{"presence", "internal/model"}},
 	{Path: "internal/domain/followlink", Job: "the names and limits of follow links", May: []string{"presence"}},
-	{Path: "internal/testkit/sqlmeter", Job: "counts the rows and instructions of SQLite"},
+	{Path: "internal/testkit/sqlmeter", Job: "counts the rows and instructions of SQLite, and records and explains its statements"},
 	{Path: "internal/testkit/port", Job: "finds ports for servers that tests start again"},
 	{Path: "internal/sys/cgroup", Job: "reads the limits and usage of the process's control groups"},
 	{Path: "internal/sys/resolve", Job: "looks up the names of servers, and remembers their last addresses"},
@@ -352,7 +356,7 @@ type ModuleRule struct {
 var forTests = []string{"internal/feed/feedtest", "internal/testkit/binary", "internal/testkit/dnstest", "internal/testkit/leak", "internal/testkit/maptest", "internal/testkit/pgtest", "internal/testkit/port", "internal/testkit/pushtest", "internal/testkit/revtest", "internal/testkit/s3test", "internal/testkit/servers", "internal/testkit/sqlitetest", "internal/testkit/sqlmeter"}
 
 // kits are packages that exist for tests.
-var kits = append([]string{"actors/actorstest", "internal/testkit/worldtest", "internal/testkit/scripttest", "internal/testkit/stage", "internal/testkit/clustertest", "internal/registry/registrytest", "internal/store/storetest", "node/nodetest", "internal/gateway/edgetest"}, forTests...)
+var kits = append([]string{"actors/actorstest", "internal/testkit/worldtest", "internal/testkit/scripttest", "internal/testkit/stage", "internal/testkit/clustertest", "internal/registry/registrytest", "internal/store/storetest", "internal/store/internal/sqltest", "node/nodetest", "internal/gateway/edgetest"}, forTests...)
 
 // measuring may import any module, since it measures them by themselves, beside
 // Kith.

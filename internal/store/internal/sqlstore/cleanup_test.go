@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/store"
+	"github.com/kith-nearby/kith/internal/store/internal/sqltest"
 	"github.com/kith-nearby/kith/internal/store/postgres"
 	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
@@ -17,9 +18,6 @@ import (
 
 // garbage is the number of rows to clean up: more than two batches.
 const garbage = 2500
-
-// recentRows makes SQLite pack its history early.
-const recentRows = 16
 
 type cleanedStore interface {
 	store.Database
@@ -52,7 +50,7 @@ func onDrivers(t *testing.T, drivers []string, run func(*testing.T, *cleanup)) {
 				address = pgtest.URL(t)
 				c.db, err = postgres.Open(t.Context(), address, postgres.Options{})
 			} else {
-				c.db, err = sqlite.Open(t.Context(), address, sqlite.Options{Synchronous: "NORMAL", RecentRows: recentRows})
+				c.db, err = sqlite.Open(t.Context(), address, sqlite.Options{Synchronous: "NORMAL", RecentRows: sqltest.RecentRows})
 				address = "file:" + address + "?_pragma=busy_timeout(30000)"
 			}
 			require.NoError(t, err)
