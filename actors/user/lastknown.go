@@ -79,11 +79,11 @@ func (t *turn) nextAudience(m actors.Message) (next *model.Audience) {
 	case *protocol.ShareChanged:
 		next = t.changeAudience(m.Friend, m.Share, m.Rev)
 	case *protocol.FriendChanged:
-		share := m.Friendship.Mine
-		if !m.Friends {
-			share = model.Share{Mode: presence.None}
+		if f := &m.Friendship; m.Friends {
+			next = t.changeAudience(f.Friend, f.Mine, f.Rev)
+		} else {
+			t.excludeFormerFriend(f)
 		}
-		next = t.changeAudience(m.Friendship.Friend, share, m.Friendship.Rev)
 	case *protocol.FriendsLoaded:
 		if m.Err == nil && !m.Gone {
 			next, k.loaded, k.changes = k.audience.Clone(), true, 0
@@ -98,13 +98,23 @@ func (t *turn) nextAudience(m actors.Message) (next *model.Audience) {
 }
 
 func (t *turn) changeAudience(friend presence.UserID, share model.Share, rev uint64) *model.Audience {
-	k := t.last
-	if k.changes++; k.changes%maxShareChanges == 0 {
-		t.sync()
-	}
-	next := k.audience.Clone()
+	t.countShareChange()
+	next := t.last.audience.Clone()
 	next.Set(friend, share, rev)
 	return next
+}
+
+// excludeFormerFriend saves nothing, since the store shows no position across the end of a friendship.
+// A list of friends can end thousands at once.
+func (t *turn) excludeFormerFriend(f *model.Friendship) {
+	t.countShareChange()
+	t.last.audience.Set(f.Friend, model.Share{Mode: presence.None}, f.Rev)
+}
+
+func (t *turn) countShareChange() {
+	if t.last.changes++; t.last.changes%maxShareChanges == 0 {
+		t.sync()
+	}
 }
 
 // setAudience reports whether next differs in a share or its revision. If so, the previous audience first
