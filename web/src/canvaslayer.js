@@ -1,5 +1,7 @@
 // A Leaflet layer that is one canvas over the whole map, painted on demand.
 import L from "leaflet";
+import { nearestCopy } from "./geo.js";
+import { worldAt } from "./streets.js";
 
 const sharpest = 2; // device pixels per CSS pixel; more costs and nobody sees it
 
@@ -60,4 +62,19 @@ export const CanvasLayer = L.Layer.extend({
 /** Where a place is, from the top left of the map, to a fraction of a pixel. */
 export function onMap(map, lat, lng) {
   return map.project([lat, lng]).subtract(map.getPixelOrigin()).add(map._getMapPanePos());
+}
+
+/**
+ * Like onMap, for thousands of places, where Leaflet takes too long. It is valid until the map moves.
+ * @param {L.Map} map @returns {(place: {lat: number, lng: number}) => {x: number, y: number}} the copy nearest to the middle of the map
+ */
+export function projector(map) {
+  const { lng: middle } = map.getCenter();
+  const [left, top] = worldAt(0, 0);
+  const corner = onMap(map, 0, 0);
+  const scale = 2 ** map.getZoom();
+  return ({ lat, lng }) => {
+    const [x, y] = worldAt(lat, nearestCopy(lng, middle));
+    return { x: (x - left) * scale + corner.x, y: (y - top) * scale + corner.y };
+  };
 }

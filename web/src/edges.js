@@ -1,7 +1,8 @@
 // Friends beyond the edge of the map: an arrow to each of the nearest.
 import { useEffect, useState } from "preact/hooks";
+import { projector } from "./canvaslayer.js";
 import { Avatar } from "./friends.js";
-import { leaves, nearestCopy } from "./geo.js";
+import { leaves } from "./geo.js";
 import { html } from "./html.js";
 import { paced } from "./paced.js";
 import { isOffline } from "./places.js";
@@ -42,9 +43,10 @@ function along({ left, top, right, bottom }, at) {
 function arrows(live, map) {
   const { min, max } = map.free();
   const [placed, taken] = [[], [...over(), ...map.people.taken]];
+  const project = projector(map.map);
   let tried = 0;
   for (const f of live.located.sort((a, b) => isOffline(a) - isOffline(b) || (a.distance_m ?? 0) - (b.distance_m ?? 0))) {
-    const p = map.map.latLngToContainerPoint([f.lat, nearestCopy(f.lng, map.map.getCenter().lng)]);
+    const p = project(f);
     if (p.x > min.x && p.x < max.x && p.y > min.y && p.y < max.y) continue; // seen
     if (map.people.fills(map.map, f, { min, max })) continue;
     const w = wide(live.nameOf(f.user), noteOf(f));

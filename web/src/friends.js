@@ -11,15 +11,13 @@ import { look } from "./look.js";
 import { MatchShare } from "./match.js";
 import { isMatch } from "./matchshare.js";
 import { Alerts } from "./notifications.js";
+import { Paged } from "./paged.js";
 import { isVague } from "./precision.js";
 import { ReportButton } from "./report.js";
 import { isAttendee } from "./sections.js";
 import { EndFriendship, Sharing, ending } from "./sharing.js";
 import { groups } from "./standing.js";
 import { Unconfirmed } from "./unconfirmed.js";
-
-/** Rows shown at once of each group; there is a button for more. */
-const page = 50;
 
 /** Somebody's letter on their colour; card = {name, color} where there is no connection that knows them. */
 export function Avatar({ live, user, card, self, away, small }) {
@@ -70,16 +68,12 @@ export function rule({ settings }) {
 }
 
 function Group({ id, title, people, none, live, selected, onSelect }) {
-  const [most, setMost] = useState(page);
   if (!people.length && !none) return null;
-  const shown = people.slice(0, most);
-  const chosen = people.find((f) => f.user === selected);
-  if (chosen && !shown.includes(chosen)) shown.push(chosen);
   return html`<section aria-labelledby=${`${id}-title`}>
     <h2 class="section" id=${`${id}-title`}>${title}${people.length > 0 && html` · <span class="count">${people.length}</span>`}</h2>
     ${!people.length && html`<p class="hint">${none}</p>`}
-    <ul class="rows" id=${id}>${shown.map((f) => html`<${Number.isFinite(f.lat) ? Near : Far} key=${f.user} live=${live} friend=${f} open=${f.user === selected} onSelect=${onSelect} />`)}</ul>
-    ${people.length > shown.length && html`<button class="plain wide" onClick=${() => setMost(most + page)}>Show more (${people.length} in total)</button>`}
+    <${Paged} id=${id} label=${title} people=${people} nameOf=${(f) => live.nameOf(f.user)} selected=${selected}>${(f) => html`
+      <${Number.isFinite(f.lat) ? Near : Far} key=${f.user} live=${live} friend=${f} open=${f.user === selected} onSelect=${onSelect} />`}<//>
   </section>`;
 }
 

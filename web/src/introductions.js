@@ -24,9 +24,19 @@ export const hasFriendNamed = (live, name) => friendsOf(live).some((friend) => f
 export function useTicks(people, ticked, legend) {
   const [choices, setChoices] = useState(/** @type {Map<string, boolean>} */ (new Map()));
   const chosen = people.map(({ user }) => user).filter((user) => choices.get(user) ?? ticked);
-  return [chosen, people.length > 0 && html`<fieldset class="alerts ticks"><legend>${legend}</legend>${people.map(({ user, name }) => html`<label key=${user}>
-    <input type="checkbox" value=${user} checked=${chosen.includes(user)} disabled=${chosen.length >= most && !chosen.includes(user)}
-      onChange=${(/** @type {FieldEvent} */ e) => setChoices(new Map(choices).set(user, e.currentTarget.checked))} /><bdi>${name || user}</bdi></label>`)}</fieldset>`];
+  /** @param {string} user @param {boolean} on */
+  const tick = (user, on) => setChoices(new Map(choices).set(user, on));
+  return [chosen, people.length > 0 && html`<${Ticks} people=${people} chosen=${new Set(chosen)} legend=${legend} onTick=${tick} />`];
+}
+
+/**
+ * A component, so that a form pays for thousands of checkboxes only while it shows them.
+ * @param {{people: Person[], chosen: Set<string>, legend: string, onTick: (user: string, on: boolean) => void}} props
+ */
+function Ticks({ people, chosen, legend, onTick }) {
+  return html`<fieldset class="alerts ticks"><legend>${legend}</legend>${people.map(({ user, name }) => html`<label key=${user}>
+    <input type="checkbox" value=${user} checked=${chosen.has(user)} disabled=${chosen.size >= most && !chosen.has(user)}
+      onChange=${(/** @type {FieldEvent} */ e) => onTick(user, e.currentTarget.checked)} /><bdi>${name || user}</bdi></label>`)}</fieldset>`;
 }
 
 /** Loads the friend requests that the user is offered. @param {Live} live */

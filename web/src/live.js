@@ -58,6 +58,7 @@ export class Live {
     this.radius = 0;
     this.resizing = false;
     this.looks = { cards: null, of: new Map() };
+    this.peerLooks = new WeakMap(); // a look → the same under the name that a room gives
     this.readAt = 0; // when the people were last read
     this.lookAround = paced(() => this.refresh(), () => lookMs);
     this.offlineAt = Infinity; // since when the browser says that there is no network
@@ -225,7 +226,10 @@ export class Live {
   /** Like look, for somebody in a room. Guests have no card. */
   peerLook({ user, name }) {
     const known = this.look(user);
-    return name && name !== known.name ? look(user, { name, color: known.color }) : known;
+    if (!name || name === known.name) return known;
+    // The map asks for each person in each frame.
+    if (this.peerLooks.get(known)?.name !== name) this.peerLooks.set(known, look(user, { name, color: known.color }));
+    return this.peerLooks.get(known);
   }
 
   nameOf(user) {

@@ -19,9 +19,11 @@ export function inkOn(color) {
   return 1.05 / (light + 0.05) >= 3 ? "#ffffff" : "#17252b";
 }
 
+const graphemes = new Intl.Segmenter();
+
 /** The first letter of a name as people see it: an emoji of several signs is one. */
 function letterOf(name) {
-  const [first] = new Intl.Segmenter().segment(name);
+  const [first] = graphemes.segment(name);
   return (first?.segment ?? "").toLocaleUpperCase();
 }
 

@@ -1,12 +1,11 @@
 // The canvas of people: friends, where they came from, and how well that is known.
-import { onMap } from "./canvaslayer.js";
+import { onMap, projector } from "./canvaslayer.js";
 import { nearestCopy } from "./geo.js";
 import { Glide } from "./glide.js";
 import { cell, circle, dot as dotRadius, halo, label, labelHigh, labelWide, leader, person, pin as pinRadius, pixelMetres, plate, plateHigh, plateMargin, towards } from "./marks.js";
 import { isOffline } from "./places.js";
 import { cellOf, isArea } from "./precision.js";
 import { spread } from "./spread.js";
-import { worldAt } from "./streets.js";
 import { reducedMotion, theme } from "./theme.js";
 
 /** More friends in sight than this are drawn small and without letters. */
@@ -172,14 +171,9 @@ export class People {
   /** Whom one sees, the nearest last: they are drawn on top. */
   inSight(map, size, now, tagFor, c) {
     const list = [];
-    const { lng: middle } = map.getCenter();
-    const [left, top] = worldAt(0, 0);
-    const corner = onMap(map, 0, 0);
-    const scale = 2 ** map.getZoom();
+    const project = projector(map);
     for (const dot of this.glide.dots.values()) {
-      const { lat, lng } = this.glide.at(dot, now);
-      const [x, y] = worldAt(lat, nearestCopy(lng, middle)); // a thousand times a frame: Leaflet takes longer
-      let at = { x: (x - left) * scale + corner.x, y: (y - top) * scale + corner.y };
+      let at = project(this.glide.at(dot, now));
       const box = isArea(dot.item) && this.cellBox(map, dot.item);
       const tag = box && tagFor(box);
       if (tag) at = tag;

@@ -10,6 +10,8 @@ import { ago, bearing, distance, metres } from "./geo.js";
 import { roomTitle } from "./guest.js";
 import { html } from "./html.js";
 import { Kick } from "./kick.js";
+import { paced } from "./paced.js";
+import { Paged } from "./paged.js";
 import { isOffline } from "./places.js";
 import { isVague } from "./precision.js";
 import { Extend, hourMs, lifetimes } from "./roomextend.js";
@@ -19,6 +21,9 @@ import { Unconfirmed } from "./unconfirmed.js";
 import { unread } from "./unread.js";
 import { dropInvite } from "./session.js";
 import "./rooms.css";
+
+/** Events of rooms redraw the tab at most this often. A large room has hundreds a second while people arrive. */
+const drawMs = 120;
 
 /** live and pin as everywhere; map is the KithMap; invited = {room, name, invite} of a link, or null. */
 export function Rooms({ live, pin, map, invited, selected, onSelect }) {
@@ -30,7 +35,7 @@ export function Rooms({ live, pin, map, invited, selected, onSelect }) {
   const room = rooms.get(chosen) ?? rooms.values().next().value;
   useEffect(() => {
     marks.current = new RoomMap(map, live);
-    const off = live.client.on("room", () => redraw((n) => n + 1));
+    const off = live.client.on("room", paced(() => redraw((n) => n + 1), () => drawMs));
     return () => {
       off();
       marks.current.shut();
@@ -106,7 +111,7 @@ function Room({ live, pin, room, ask, selected, onSelect }) {
     ${room.role !== "guest" && html`<button class="plain unpin" onClick=${() => act("pin", { key: room.pins[i].key })}>Remove<span class="hidden"> ${place.look.name}</span></button>`}<//>`;
   const people = [me, ...[...room.peers.values()].filter((peer) => peer !== me), ...absentOf(room)].filter(Boolean);
   return html`
-    <ul class="rows" id="room-peers" aria-label="People in this room">${people.map(row)}</ul>
+    <${Paged} id="room-peers" label="People in this room" people=${people} nameOf=${(peer) => live.peerLook(peer).name} selected=${selected}>${row}<//>
     ${room.pins.length > 0 && html`<ul class="rows" id="room-pins" aria-label="Places in this room">${flagsOf(room).map(flag)}</ul>`}
     <${Stored} room=${room} />
     ${room.role !== "guest" && html`<div class="buttons"><button id="room-invite" onClick=${invite}>Create invite link</button>

@@ -8,7 +8,7 @@ import { dayOf, startOf, timeText } from "./days.js";
 import { metres, nearestCopy } from "./geo.js";
 import { html } from "./html.js";
 import { belowPeople } from "./placelayer.js";
-import { routesOf, worstAccuracy } from "./route.js";
+import { linesOf, routesOf, worstAccuracy } from "./route.js";
 
 /** @import { KithMap } from "./map.js" */
 /** @import { Fix, Route } from "./route.js" */
@@ -88,11 +88,12 @@ function Day({ live, map, day }) {
 
 /** Draws a route on the map, with a slider that moves along it. @param {{map: KithMap, route: Route}} props */
 function Line({ map, route }) {
-  const { fixes, segments } = route;
+  const { fixes } = route;
+  const segments = useMemo(() => linesOf(route), []);
   const [index, setIndex] = useState(0);
   const cursor = useMemo(() => L.circleMarker(fixes[0], { className: "route-cursor", radius: 8, interactive: false }), []);
   const shift = useMemo(() => {
-    const { lng } = map.showAll(fixes).getCenter();
+    const { lng } = map.showAll(segments.flat()).getCenter();
     return nearestCopy(lng, map.map.getCenter().lng) - lng;
   }, []);
   const place = (/** @type {Fix} */ { lat, lng }) => L.latLng(lat, lng + shift);

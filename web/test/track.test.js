@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { dayOf, startOf } from "../src/days.js";
-import { routesOf } from "../src/route.js";
+import { linesOf, mostDrawn, routesOf } from "../src/route.js";
 
 test("a day follows the time zone and its clock changes", () => {
   for (const [zone, day, hours] of /** @type {const} */ ([
@@ -24,4 +24,12 @@ test("other devices, noise, poor fixes and gaps add no distance", () => {
 
 test("a route crosses the antimeridian the short way", () => {
   assert.deepEqual(routesOf([fix(0, 179.5), fix(1, -179.5)])[0].fixes.map((f) => f.lng), [179.5, 180.5]);
+});
+
+test("a day of one fix a second is drawn with few points, and keeps its ends and a brief detour", () => {
+  const fixes = Array.from({ length: 86_400 }, (_, i) => ({ device: "phone", ts: i * 1000, lat: i === 40_001 ? 0.001 : 0, lng: i / 1e5 }));
+  const [line] = linesOf(routesOf(fixes)[0]);
+  assert.ok(line.length <= mostDrawn, `${line.length} points`);
+  assert.deepEqual([line[0], line.find(({ lat }) => lat > 0), line.at(-1)], [fixes[0], fixes[40_001], fixes.at(-1)]);
+  assert.deepEqual(line, line.toSorted((a, b) => a.ts - b.ts));
 });
