@@ -93,7 +93,12 @@ func (tb *tab) useCrowd(friends int) {
 	act("room", func() { tb.click("#tab-rooms"); tb.has("#room-name .count", fmt.Sprint(friends/2)) })
 	act("chat", func() { tb.click("#room-chat"); tb.has("#room-said", "north gate") })
 	act("list", func() { tb.click("#tab-people") })
-	act("track", func() { tb.click("#tab-track"); tb.click(`[aria-label="Previous day"]`); tb.has(".route-line", "") })
+	act("track", func() {
+		for _, button := range []string{"#tab-me", "#open-track", `[aria-label="Previous day"]`} {
+			tb.click(button)
+		}
+		tb.until("draws yesterday", `document.querySelector('#track [type="range"]')?.max > 1000 && document.querySelector(".route-line")`)
+	})
 	mark("")
 	slow(1)
 	tb.click("#tab-people")

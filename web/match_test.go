@@ -220,6 +220,7 @@ func (n *node) exchange(user, frame, answer string, linger time.Duration, receiv
 	socket, _, err := websocket.Dial(ctx, n.url+"/v1/ws", nil)
 	require.NoError(n.t, err)
 	defer socket.CloseNow()
+	socket.SetReadLimit(1 << 20) // the state of a full room
 	require.NoError(n.t, socket.Write(ctx, websocket.MessageText, fmt.Appendf(nil, `{"type":"connect","token":%q,"device":"test"}`, token(user, time.Hour))))
 	for answered := false; ; {
 		_, data, err := socket.Read(ctx)
