@@ -29,7 +29,7 @@ func BenchmarkCrowd(b *testing.B) {
 	for _, friends := range []int{200, 2000} {
 		b.Run(fmt.Sprintf("friends=%d", friends), func(b *testing.B) {
 			c := serveFair(b, friends, friends/2)
-			fixes := 86_400 * friends / 2000
+			fixes := 8640 * friends / 2000 // a node accepts 10,000 at once
 			c.storeYesterday(fixes)
 			each(100, func(i int) { c.ask(crowdName(i%99), `"op":"send","text":"We are at the north gate."`) })
 			c.walk(10 * time.Second)
@@ -97,7 +97,7 @@ func (tb *tab) useCrowd(friends int) {
 		for _, button := range []string{"#tab-me", "#open-track", `[aria-label="Previous day"]`} {
 			tb.click(button)
 		}
-		tb.until("draws yesterday", `document.querySelector('#track [type="range"]')?.max > 1000 && document.querySelector(".route-line")`)
+		tb.until("draws yesterday", `document.querySelector('#track [type="range"]')?.max > 800 && document.querySelector(".route-line")`)
 	})
 	mark("")
 	slow(1)
