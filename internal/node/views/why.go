@@ -109,7 +109,7 @@ func (e Explainer) read(ctx context.Context, v, u *party) (pair visibility.Pair,
 		return pair, err
 	}
 	for i, p := range []*party{v, u} {
-		if p.People, err = e.Accounts.Store.People(ctx, ids[i], "", 1); err != nil && !errors.Is(err, store.ErrNotFound) {
+		if p.People, err = e.Accounts.Store.People(ctx, ids[i], "", 0); err != nil && !errors.Is(err, store.ErrNotFound) {
 			return pair, err
 		}
 	}

@@ -53,6 +53,9 @@ func testPeople(t *testing.T, s *fixture) {
 		require.Equal(t, model.Share{Mode: presence.Area, Until: now + 5, Then: presence.None}, p.Friends[0].Theirs)
 		require.Equal(t, after, p.Friends[0].Public)
 	}
-	_, err := s.People(ctx, me.ID+1000, "", 1)
+	p, err := s.People(ctx, me.ID, "", 0)
+	require.NoError(t, err)
+	require.Equal(t, store.People{User: me, Requests: requests, Asked: asked, Blocked: blocked}, p)
+	_, err = s.People(ctx, me.ID+1000, "", 1)
 	require.ErrorIs(t, err, store.ErrNotFound)
 }

@@ -36,10 +36,12 @@ const (
 	// storedVersion changes with each change of that list, and not when it is merely rewritten.
 	storedVersion = `greatest((SELECT max(version) FROM friend_pending WHERE user = ?1), (SELECT version FROM friend_list WHERE user = ?1), 0)`
 
-	joinedFriends = `(SELECT coalesce(string_agg(concat_ws(' ', u.public, f.friend, f.rev,
+	joinedFriends = someJoinedFriends + `)`
+	// someJoinedFriends can take further conditions, and needs a closing parenthesis.
+	someJoinedFriends = `(SELECT coalesce(string_agg(concat_ws(' ', u.public, f.friend, f.rev,
 			CASE WHEN f.began IS NOT NULL OR t.seen <> 0 OR ` + hasShares + ` THEN concat_ws(' ', ` + shareColumns + `,
 				coalesce(f.began, f.rev), f.area_rev, f.exact_rev, t.area_rev, t.exact_rev, t.seen) END, t.since), ','), '')
-		FROM friendship f JOIN friendship t ON t.user = f.friend AND t.friend = ?1 JOIN user u ON u.id = f.friend WHERE f.user = ?1)`
+		FROM friendship f JOIN friendship t ON t.user = f.friend AND t.friend = ?1 JOIN user u ON u.id = f.friend WHERE f.user = ?1`
 	// joinedFriendships has only the fields of model.Friendship.
 	joinedFriendships = `(SELECT coalesce(string_agg(concat_ws(' ', u.public, f.friend, f.rev,
 			CASE WHEN ` + hasShares + ` THEN concat_ws(' ', ` + shareColumns + `) END), ','), '')
@@ -75,7 +77,25 @@ var maxFriends = strconv.Itoa(store.MaxFriends)
 // readFriends returns a query that stores a user's friends in order of id.
 func (db *DB) readFriends(id presence.UserID, all *[]friend) Query {
 	list, _ := db.friendList()
-	return Query{"SELECT " + list, []any{int64(id)}, func(row Row) (err error) {
+	return friendsQuery(all, list, int64(id))
+}
+
+// readFriendsAfter is readFriends, but may omit all except the limit friends whose public ids follow after.
+// A derived list is read whole, which costs less than a search of the users.
+func (db *DB) readFriendsAfter(id presence.UserID, after presence.PublicID, limit int, all *[]friend) Query {
+	if limit <= 0 {
+		return friendsQuery(all, "''")
+	}
+	if db.dialect.FriendLists {
+		return db.readFriends(id, all)
+	}
+	const onPage = ` AND f.friend IN (SELECT p.friend FROM friendship p CROSS JOIN user named
+		WHERE p.user = ?1 AND named.id = p.friend AND named.public > ?2 ORDER BY named.public LIMIT ?3))`
+	return friendsQuery(all, someJoinedFriends+onPage, int64(id), string(after), limit)
+}
+
+func friendsQuery(all *[]friend, list string, args ...any) Query {
+	return Query{"SELECT " + list, args, func(row Row) (err error) {
 		var text string
 		if err = row.Scan(&text); err == nil {
 			*all, err = parseFriends(text, nil)

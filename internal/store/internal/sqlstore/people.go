@@ -36,7 +36,7 @@ func (db *DB) People(ctx context.Context, id presence.UserID, after presence.Pub
 		var all []friend
 		if err := readAll(ctx, tx,
 			Query{selectUser + "id = ?", []any{int64(id)}, func(row Row) error { return row.Scan(userFields(&p.User)...) }},
-			db.readFriends(id, &all),
+			db.readFriendsAfter(id, after, limit, &all),
 			persons(&p.Requests, requestSender, "request r JOIN user u ON u.id = r.asker", "r.stranger <> 0", "g.text", requestVia, "r.asked = ?1 AND u.suspended = 0 ORDER BY r.id"),
 			persons(&p.Asked, "u.public", "request r JOIN user u ON u.id = r.asked", "g.asker IS NOT NULL", "NULL", "''", "r.asker = ?1 AND r.stranger <> 1 ORDER BY r.id"),
 			persons(&p.Blocked, "u.public", "blocked b JOIN user u ON u.id = b.other", "g.asker IS NOT NULL", "NULL", "''", "b.user = ?1 AND b.stranger = 0 ORDER BY b.other"),
