@@ -275,8 +275,9 @@ func (n *fakeNode) NotReady() string {
 func (n *fakeNode) NotReadyApartFromOutage() string { return n.NotReady() }
 func (n *fakeNode) Fault() string                   { return "" }
 
-func (n *fakeNode) AwaitFixes(context.Context, presence.UserID)       {}
-func (n *fakeNode) AwaitAllFixes(ctx context.Context) context.Context { return ctx }
+func (n *fakeNode) AwaitFixes(context.Context, presence.UserID) {}
+
+func (n *fakeNode) InOrder(context.Context, []presence.PublicID) ports.HistoryReader { return n }
 
 // bench is a public handler over a fakeNode, with a clock that stands still.
 type bench struct {

@@ -73,7 +73,7 @@ func (p *publicAPI) historiesPage(ctx context.Context, q ports.HistoryQuery, cur
 	if err != nil {
 		return page, errors.Join(ports.ErrUnavailable, err)
 	}
-	ctx = p.ports.Histories.AwaitAllFixes(ctx)
+	reader := p.ports.Histories.InOrder(ctx, users)
 	began := p.cfg.Now()
 	for i, user := range users {
 		if q.Limit == 0 || i == historiesUsers || i > 0 && p.cfg.Now().Sub(began) > historiesTime {
@@ -83,7 +83,7 @@ func (p *publicAPI) historiesPage(ctx context.Context, q ports.HistoryQuery, cur
 		if q.Cursor = ""; user == start.user {
 			q.Cursor = start.within
 		}
-		rows, next, err := p.ports.Histories.History(ctx, user, q)
+		rows, next, err := reader.History(ctx, user, q)
 		if err != nil && !errors.Is(err, ports.ErrNotFound) { // not found: just erased
 			return page, err
 		}

@@ -167,17 +167,23 @@ var ErrHistoryLeft = errors.New("the user is erased, and the history is still be
 // ErrFixesQueued is returned with ErrUnavailable by a deletion after which a node may still store earlier fixes.
 var ErrFixesQueued = errors.New("a node has not confirmed that it has stored its queued fixes")
 
-// Histories reads and deletes what was recorded.
-type Histories interface {
+// HistoryReader reads what was recorded.
+type HistoryReader interface {
 	// History returns a page and the cursor of the next ("" = no more).
 	History(ctx context.Context, user presence.PublicID, q HistoryQuery) ([]HistoryRow, string, error)
+}
+
+// Histories reads and deletes what was recorded.
+type Histories interface {
+	HistoryReader
 	// DeleteHistory durably deletes a user's fixes from from up to, but not including, to.
 	// ErrNotFound, ErrUnavailable.
 	DeleteHistory(ctx context.Context, user presence.PublicID, from, to presence.Millis) error
 	// DeleteDeviceHistory is DeleteHistory for the fixes of one device.
 	DeleteDeviceHistory(ctx context.Context, user presence.PublicID, device model.DeviceID, from, to presence.Millis) error
-	// AwaitAllFixes waits for at most a second. Queries with the returned context do not wait again.
-	AwaitAllFixes(ctx context.Context) context.Context
+	// InOrder waits for everybody's queued fixes, for at most a second. The reader that it returns does not wait
+	// again. It may read ahead, so it serves one request, for these users in this order, and for one range of time.
+	InOrder(ctx context.Context, users []presence.PublicID) HistoryReader
 	// AwaitFixes returns once the user's delayed fixes on this node are in history, or after a second.
 	AwaitFixes(ctx context.Context, user presence.UserID)
 }

@@ -36,18 +36,26 @@ func (h *Histories) History(ctx context.Context, user presence.PublicID, q ports
 	if err != nil {
 		return nil, "", account.GatewayError(err)
 	}
-	if q.Cursor == "" && ctx.Value(awaitedKey{}) == nil {
+	if q.Cursor == "" {
 		h.awaitHome(ctx, &u)
 	}
-	page, err := h.DB.Query(ctx, store.HistoryQuery{User: u.ID, From: q.From, To: q.To, Limit: q.Limit, Cursor: q.Cursor})
+	return queryPage(ctx, h.DB, u.ID, q)
+}
+
+func queryPage(ctx context.Context, db store.History, user presence.UserID, q ports.HistoryQuery) ([]ports.HistoryRow, string, error) {
+	page, err := db.Query(ctx, store.HistoryQuery{User: user, From: q.From, To: q.To, Limit: q.Limit, Cursor: q.Cursor})
 	if err != nil {
 		return nil, "", account.GatewayError(err)
 	}
-	rows := make([]ports.HistoryRow, len(page.Rows))
-	for i, row := range page.Rows {
+	return gatewayRows(page.Rows), page.Next, nil
+}
+
+func gatewayRows(stored []store.HistoryRow) []ports.HistoryRow {
+	rows := make([]ports.HistoryRow, len(stored))
+	for i, row := range stored {
 		rows[i] = ports.HistoryRow(row)
 	}
-	return rows, page.Next, nil
+	return rows
 }
 
 // DeleteHistory implements ports.Histories.

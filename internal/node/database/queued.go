@@ -78,13 +78,3 @@ func (h *Histories) awaitEverywhere(ctx context.Context, user presence.UserID) e
 	calls.Wait()
 	return errors.Join(append(errs, own, ctx.Err())...)
 }
-
-type awaitedKey struct{}
-
-// AwaitAllFixes implements ports.Histories.
-func (h *Histories) AwaitAllFixes(ctx context.Context) context.Context {
-	within, cancel := context.WithTimeout(ctx, queryWait)
-	defer cancel()
-	_ = h.awaitEverywhere(within, 0) // as in awaitHome
-	return context.WithValue(ctx, awaitedKey{}, true)
-}

@@ -124,9 +124,14 @@ func (h *history) readWindow(ctx context.Context, w *window) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
+	return w.merge(archived, w.holds), nil
+}
+
+// merge returns the rows of all tiers that are wanted, in order and without copies.
+func (w *window) merge(archived []row, wanted func(*row) bool) []row {
 	fresh := slices.DeleteFunc(w.fresh, func(r row) bool { return !isDisplaced(r) && w.displaced[identityOf(&r)] })
 	rows := slices.Concat(archived, w.packed, fresh) // earlier copies first
-	return ordered(slices.DeleteFunc(rows, func(r row) bool { return !w.holds(&r) })), nil
+	return ordered(slices.DeleteFunc(rows, func(r row) bool { return !wanted(&r) }))
 }
 
 // Conditions on the parameters of span.args.
@@ -201,12 +206,19 @@ func (w *window) readPacked(t *tx) error {
 	if slices.ContainsFunc(w.archived, func(o object) bool { return len(o.deleted) > 0 }) {
 		readPacks() // DeleteDeviceHistory commits packs with its tombstone, perhaps since the first read
 	}
-	if err := t.flush(); err != nil || len(w.fresh) == 0 {
+	if err := t.flush(); err != nil {
 		return err
 	}
-	s := spansOf(w.fresh, byTime)
-	w.displaced.collect(t, displacedInSpans, s.args()...)
+	w.readDisplaced(t)
 	return nil
+}
+
+// readDisplaced queues a read of the identities that hide fresh rows.
+func (w *window) readDisplaced(t *tx) {
+	if len(w.fresh) > 0 {
+		s := spansOf(w.fresh, byTime)
+		w.displaced.collect(t, displacedInSpans, s.args()...)
+	}
 }
 
 // readObjects queues a query for objects. It reads their tombstones in the same snapshot.
