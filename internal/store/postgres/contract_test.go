@@ -19,6 +19,7 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/dnstest"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
+	"github.com/kith-nearby/kith/presence"
 )
 
 func TestMain(m *testing.M) {
@@ -94,6 +95,8 @@ func TestContract(t *testing.T) {
 		sqltest.CallMethods(t, func(t *testing.T) sqltest.Store {
 			t.Cleanup(func() { empty(t) })
 			db := open(t, address, recorded)
+			// The samples have an empty range of time, for which this method reads no history.
+			must(db.QueryShort(t.Context(), store.ShortQuery{Users: []presence.UserID{1}}))
 			pack := func() error { return db.PackHistory(t.Context(), true, func(string, int) {}) }
 			return sqltest.Store{DB: db, Direct: sqltest.Connect(t, "pgx", address), Pack: pack}
 		})
