@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"sync"
 	"sync/atomic"
 
 	"github.com/kith-nearby/kith/geo"
@@ -124,7 +125,7 @@ var roomEvents = [...]string{
 func (e RoomEvent) String() string { return roomEvents[e] }
 
 // RoomNews is what a client is told of a room. One serves all who are told the same,
-// so it is immutable but for Encoded.
+// so it is immutable but for its caches.
 type RoomNews struct {
 	Room      presence.RoomID
 	Event     RoomEvent
@@ -141,6 +142,16 @@ type RoomNews struct {
 
 	// Encoded caches the wire form, which is the same for every receiver.
 	Encoded atomic.Pointer[[]byte]
+
+	peerCard atomic.Pointer[func() (presence.Card, error)]
+}
+
+// PeerCard returns the card of Peer. Only the first caller's read runs, and the others share its result.
+func (n *RoomNews) PeerCard(read func() (presence.Card, error)) (presence.Card, error) {
+	if n.peerCard.Load() == nil {
+		n.peerCard.CompareAndSwap(nil, new(sync.OnceValues(read)))
+	}
+	return (*n.peerCard.Load())()
 }
 
 // String says what it is about, without positions and words.

@@ -34,6 +34,7 @@ var stays = map[string]string{
 	"Position.Encoded":    "the receiver encodes for itself",
 	"Position.FewViewers": "the receiver encodes for itself",
 	"RoomNews.Encoded":    "the receiver encodes for itself",
+	"RoomNews.peerCard":   "each node reads the card for itself",
 	"Down.KindName":       "the watcher's host fills it in",
 	"Lookout.Pages":       "the user's home serves the pages",
 	"RoomMessage.Author":  "only the room and the store use it",

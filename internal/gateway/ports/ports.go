@@ -85,7 +85,7 @@ type SocketAccounts interface {
 	Attached(ctx context.Context, user presence.UserID, told Self) error
 	// Requests returns the friend requests that wait for an answer of this user.
 	Requests(ctx context.Context, user presence.UserID) ([]model.Notice, error)
-	// CardsFor is Cards with a cache of those that the viewer was shown.
+	// CardsFor is Cards with a cache of those that the viewer was shown. Viewer 0 has no cache.
 	CardsFor(ctx context.Context, viewer presence.UserID, users []presence.PublicID) ([]model.Person, error)
 }
 

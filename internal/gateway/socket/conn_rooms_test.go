@@ -47,3 +47,23 @@ func TestJoins_OfACrowdShareAWrite(t *testing.T) {
 	require.True(t, join(1), "the crowd has come in")
 	readAll()
 }
+
+func TestJoin_ReadsTheNameOnceForAllPeers(t *testing.T) {
+	s := newStage(t, nil)
+	s.people.cards = map[presence.PublicID]presence.Card{"max": {Name: "Max"}}
+	peers := map[model.ConnID]*client{}
+	for _, user := range []presence.PublicID{"ann", "bob", "cat"} {
+		peer := s.connected(user)
+		peers[s.connID()] = peer
+	}
+	came := &model.RoomNews{Room: "r", Event: model.PeerCame, V: 1, Peer: &presence.RoomPeer{User: "max"}}
+	for id := range peers {
+		s.hub.Tell(id, came)
+	}
+	for _, peer := range peers {
+		require.Equal(t, []any{map[string]any{"user": "max", "name": "Max"}}, peer.readType("people")["people"])
+	}
+	s.people.mu.Lock()
+	defer s.people.mu.Unlock()
+	require.Equal(t, 1, s.people.readings)
+}

@@ -345,6 +345,7 @@ type stageAccounts struct {
 	self     ports.Self // everybody's
 	told     ports.Self // by the last connected
 	cards    map[presence.PublicID]presence.Card
+	readings int   // of cards
 	nameless error // why there are no cards
 	hang     bool  // until the context ends
 	explode  bool  // panic
@@ -419,6 +420,7 @@ func (a *stageAccounts) Attached(_ context.Context, _ presence.UserID, told port
 func (a *stageAccounts) CardsFor(_ context.Context, _ presence.UserID, users []presence.PublicID) (all []model.Person, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.readings += len(users)
 	for _, user := range users {
 		if card, ok := a.cards[user]; ok {
 			all = append(all, model.Person{User: user, Card: card})

@@ -15,7 +15,7 @@ const (
 	// mostMet is how many people a connection remembers to have shown. Beyond it the
 	// client is told again who they are.
 	mostMet = 8192
-	// cardsWithin bounds how long a frame waits for the names of those whom it shows.
+	// cardsWithin bounds one reading of the names that a frame waits for.
 	cardsWithin = time.Second
 	// cardsAgain is how long nobody asks for names after they could not be read.
 	cardsAgain = 10 * time.Second
@@ -41,8 +41,9 @@ func (o *output) meet(p *pending, user presence.PublicID) {
 // unmet is somebody of whom the client is to be told who they are.
 type unmet struct {
 	user  presence.PublicID
-	again bool           // for they were shown otherwise, so it is told also that they have no name
-	card  *presence.Card // nil = it has to be read
+	again bool            // for they were shown otherwise, so it is told also that they have no name
+	card  *presence.Card  // nil = it has to be read
+	came  *model.RoomNews // the join that shows them, whose receivers share one reading; may be nil
 }
 
 // meetAgain has the client told of a new name or colour. The caller holds c.mu.
@@ -53,7 +54,7 @@ func (c *Conn) meetAgain(user presence.PublicID) {
 	if i < 0 {
 		i, p.unmet = len(p.unmet), append(p.unmet, unmet{user: user})
 	}
-	p.unmet[i].again, p.unmet[i].card = true, nil
+	p.unmet[i] = unmet{user: user, again: true}
 	c.wake()
 }
 
@@ -61,28 +62,16 @@ func (c *Conn) meetAgain(user presence.PublicID) {
 // waits, so a change that it misses is told by a notice that follows.
 func (c *Conn) introduce(f *batch, all []unmet) {
 	hub := c.sockets.hub
-	var users []presence.PublicID
-	var known []model.Person
-	for _, u := range all {
-		if u.card == nil {
-			users = append(users, u.user)
-		} else if *u.card != (presence.Card{}) {
-			known = append(known, model.Person{User: u.user, Card: *u.card})
-		}
-	}
 	if !hub.named() {
 		c.leaveNameless(all)
 		return
 	}
-	ctx, cancel := context.WithTimeout(hub.ctx, cardsWithin)
-	defer cancel()
-	people, err := c.sockets.ports.Accounts.CardsFor(ctx, c.user, users)
+	people, err := c.readCards(all)
 	if err != nil {
 		hub.cardsFrom.Store(int64(hub.clock() + cardsAgain))
 		c.leaveNameless(all)
 		return
 	}
-	people = append(people, known...)
 	for _, u := range all {
 		if u.again && !slices.ContainsFunc(people, func(p model.Person) bool { return p.User == u.user }) {
 			people = append(people, model.Person{User: u.user})
@@ -98,6 +87,48 @@ func (c *Conn) introduce(f *batch, all []unmet) {
 	c.noteSent("people", noNote)
 }
 
+// readCards returns those of all who have a name or a colour.
+func (c *Conn) readCards(all []unmet) ([]model.Person, error) {
+	var users []presence.PublicID
+	var known []model.Person
+	began := c.sockets.hub.clock()
+	for _, u := range all {
+		// Shared readings run one after another, so a slow store gets one statement for the rest.
+		if inTime := c.sockets.hub.clock()-began < cardsWithin; u.came != nil && inTime {
+			card, err := u.came.PeerCard(func() (presence.Card, error) { return c.sharedCard(u.user) })
+			if err != nil {
+				return nil, err
+			}
+			u.card = &card
+		}
+		if u.card == nil {
+			users = append(users, u.user)
+		} else if *u.card != (presence.Card{}) {
+			known = append(known, model.Person{User: u.user, Card: *u.card})
+		}
+	}
+	if len(users) == 0 {
+		return known, nil
+	}
+	people, err := c.cardsFor(c.user, users)
+	return append(people, known...), err
+}
+
+// sharedCard reads a card for no particular viewer, so that it does not come from one viewer's cache.
+func (c *Conn) sharedCard(user presence.PublicID) (presence.Card, error) {
+	people, err := c.cardsFor(0, []presence.PublicID{user})
+	if len(people) == 0 {
+		return presence.Card{}, err
+	}
+	return people[0].Card, err
+}
+
+func (c *Conn) cardsFor(viewer presence.UserID, users []presence.PublicID) ([]model.Person, error) {
+	ctx, cancel := context.WithTimeout(c.sockets.hub.ctx, cardsWithin)
+	defer cancel()
+	return c.sockets.ports.Accounts.CardsFor(ctx, viewer, users)
+}
+
 // named reports whether names can be read, as far as the hub knows.
 func (h *Hub) named() bool { return h.clock() >= time.Duration(h.cardsFrom.Load()) }
 
@@ -109,5 +140,8 @@ func (c *Conn) leaveNameless(all []unmet) {
 		c.out.nameless, c.out.met = nil, nil
 		return
 	}
-	c.out.nameless = append(c.out.nameless, all...)
+	for _, u := range all {
+		u.came = nil // its reading may have failed
+		c.out.nameless = append(c.out.nameless, u)
+	}
 }

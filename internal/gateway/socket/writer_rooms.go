@@ -178,7 +178,10 @@ func (c *Conn) meetPeers(p *pending, n *model.RoomNews) {
 	}
 	switch n.Event {
 	case model.PeerCame:
-		meet(n.Peer.User)
+		known := len(p.unmet)
+		if meet(n.Peer.User); len(p.unmet) > known {
+			p.unmet[known].came = n
+		}
 	case model.AbsentChanged:
 		meetAbsent(n.Peer)
 	case model.RoomState:
