@@ -32,6 +32,8 @@ The link ends the user's unused ones, except with --from. It is the last line of
 With --from, the table needs a column of ids, and may have one of names. The whole file is
 checked first: if a row is invalid, nobody is invited. The output has the columns user, name and
 link, in the order of the file. Keep it private. A file may list 100,000 people in 64 MiB.
+A name in the file replaces that of an existing user, and the summary counts these changes.
+An empty cell keeps the name.
 
 ` + operatorHelp + `
 

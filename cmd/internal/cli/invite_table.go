@@ -104,11 +104,14 @@ func writeLinks(w io.Writer, people []invitee, links []httpapi.SignInLinkBody) e
 
 func summarizeLinks(c *console, links []httpapi.SignInLinkBody, inPool bool) {
 	similar := map[presence.PublicID]presence.PublicID{}
-	var existing []presence.PublicID
+	var existing, renamed []presence.PublicID
 	for _, link := range links {
 		maps.Copy(similar, link.Similar)
 		if !slices.Contains(link.Created, link.User) {
 			existing = append(existing, link.User)
+		}
+		if link.Renamed {
+			renamed = append(renamed, link.User)
 		}
 	}
 	warnOfLink(c, links[0].URL)
@@ -118,6 +121,9 @@ func summarizeLinks(c *console, links []httpapi.SignInLinkBody, inPool bool) {
 	}
 	if len(existing) > 0 {
 		fmt.Fprintf(c.err, "kith: %s existed already, such as %s; each of their links opens the existing account, and their earlier links stay valid\n", plural(len(existing), "user"), existing[0])
+	}
+	if len(renamed) > 0 {
+		fmt.Fprintf(c.err, "kith: changed %s of existing users, such as that of %s; an empty cell keeps a name\n", plural(len(renamed), "name"), renamed[0])
 	}
 	fmt.Fprintf(c.err, "Invited %s. Send each link privately: it signs one browser in, and expires %s.\n", plural(len(links), "user"), localMinute(links[0].Expires))
 }

@@ -37,7 +37,8 @@ type SignInLinkBody struct {
 	Ended   []presence.PublicID `json:"ended,omitempty" doc:"Did not become friends, because one of the two has ended their friendship and restore is not set"`
 	Erased  []presence.PublicID `json:"erased,omitempty" doc:"Did not become friends, because they were erased"`
 
-	Replaced int `json:"replaced,omitempty" doc:"How many unused links of the user this one has ended"`
+	Replaced int  `json:"replaced,omitempty" doc:"How many unused links of the user this one has ended"`
+	Renamed  bool `json:"renamed,omitempty" doc:"Only with bulk: the user existed, and this call has changed the name"`
 
 	Similar map[presence.PublicID]presence.PublicID `json:"similar,omitempty" doc:"For each created user, an existing user whose id differs only in case"`
 }
@@ -78,6 +79,9 @@ func (p *publicAPI) inviteUser(ctx context.Context, in *inviteUserInput) (*struc
 	link := SignInLinkBody{User: user, Similar: map[presence.PublicID]presence.PublicID{}}
 	if asked.Bulk {
 		ctx = ending.SkipErased(ctx)
+		if link.Renamed, err = p.renames(ctx, user, card); err != nil {
+			return nil, p.fail(err)
+		}
 	}
 	if problem := p.enroll(in.context(ctx), &link, card, friends); problem != nil {
 		return nil, problem
@@ -95,6 +99,21 @@ func (p *publicAPI) inviteUser(ctx context.Context, in *inviteUserInput) (*struc
 	link.URL, link.Expires, link.Replaced = p.cfg.BaseURL+"/#signin="+invite.Secret, invite.Expires, invite.Replaced
 	link.QR = apps.QRImage(link.URL)
 	return &struct{ Body SignInLinkBody }{link}, nil
+}
+
+// renames reports whether a change gives an existing user another name.
+func (p *publicAPI) renames(ctx context.Context, user presence.PublicID, change model.CardChange) (bool, error) {
+	if change.Name == nil {
+		return false, nil
+	}
+	switch info, err := p.ports.Operator.GetUser(ctx, user); {
+	case errors.Is(err, ports.ErrNotFound):
+		return false, nil
+	case err != nil:
+		return false, err
+	default:
+		return info.Card.Name != *change.Name, nil
+	}
 }
 
 func (p *publicAPI) checkPools(pools *[]string) *edge.Problem {
