@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"iter"
@@ -123,18 +122,33 @@ func (l *pairLayout) pair(in *table.Reader, row table.Row, notes *fileNotes) (st
 			return store.Pair{}, err
 		}
 	}
-	ids := row.Values()
-	if l.columns != nil {
-		ids = []string{row.Field(l.columns[0]), row.Field(l.columns[1])}
-	} else if len(ids) != 2 {
+	columns := l.columns
+	if columns == nil {
+		columns = filledColumns(row)
+	}
+	if len(columns) != 2 {
 		return store.Pair{}, notTwoColumns(row)
 	}
-	a, errA := userInFile(ids[0], row.Line, notes)
-	b, errB := userInFile(ids[1], row.Line, notes)
-	if err := cmp.Or(errA, errB); err != nil {
-		return store.Pair{}, fmt.Errorf("line %d: %w", row.Line, err)
+	var users [2]presence.PublicID
+	for i, column := range columns {
+		user, err := userInFile(row.Field(column), row.Line, notes)
+		if err != nil {
+			return store.Pair{}, fmt.Errorf("line %d, column %d: %w", row.Line, column+1, err)
+		}
+		users[i] = user
 	}
-	return store.Pair{A: a, B: b}, nil
+	return store.Pair{A: users[0], B: users[1]}, nil
+}
+
+// filledColumns returns the indexes of a row's values.
+func filledColumns(row table.Row) []int {
+	columns := make([]int, 0, 2)
+	for i, field := range row.Fields {
+		if field != "" {
+			columns = append(columns, i)
+		}
+	}
+	return columns
 }
 
 func notTwoColumns(row table.Row) error {

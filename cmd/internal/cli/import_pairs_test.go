@@ -70,8 +70,10 @@ func TestPairsOfAmbiguousFilesNeedAFlag(t *testing.T) {
 
 func TestPairsOfDamagedFiles(t *testing.T) {
 	for text, want := range map[string]string{
-		"x,y\n#N/A,y": "line 2: a user id", "ann\nx,y": "line 1 has 1 column", "a,b\nx,": "line 2: a user id is missing",
-		"\"x,y\ny,z\nz,x": "line 1 has an unclosed", "x;y\ny,z\nz,x": "line 1 has 1 column",
+		"x,y\n#N/A,y": "line 2, column 1: a user id", "ann\nx,y": "line 1 has 1 column", "a,b\nx,": "line 2, column 2: a user id is missing",
+		"x,y\ny,josé": "line 2, column 2: a user id", "x,y\n,y,josé": "line 2, column 3: a user id",
+		"since,user_id,friend_id\n2020,josé,y": "line 2, column 2: a user id",
+		"\"x,y\ny,z\nz,x":                      "line 1 has an unclosed", "x;y\ny,z\nz,x": "line 1 has 1 column",
 		"a,b\nx,y,z": "line 2 has 3 columns", "ann,bob\nTotal,1": "line 2 looks like a row of totals",
 	} {
 		_, _, err := readPairs(pairFormat{}, text)
