@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/store/sqlite"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
@@ -120,6 +121,7 @@ var (
 
 	backUp        = kith("backup", "{id}.db")
 	emptyPostgres = action("", func(c *call) { c.postgres, c.values["target"] = c.startPostgres() })
+	backToSQLite  = action("", func(c *call) { check(os.Remove(filepath.Join(c.dir, "kith.db"+sqlite.MovedSuffix))) })
 
 	// archive sets the variables of an object store, for the remaining commands.
 	archive = action("", func(c *call) {
@@ -145,7 +147,7 @@ var maintenanceRows = group{needs: allParts, oneHub: true, rows: []row{
 	flat(timed(serve), halt).times(2).with(nodeStopped),
 	flat(timed(kith("migrate").has("up to date"))).times(2).with(nodeStopped),
 	growing(backUp, timed(kith("restore", "{id}.db").has("verified"))).times(1).with(nodeStopped).only(onSQLite),
-	growing(emptyPostgres, timed(kith("move", "--to={target}").has("copied and verified"))).times(1).with(nodeStopped).only(onSQLite),
+	growing(emptyPostgres, timed(kith("move", "--to={target}").has("copied and verified")), backToSQLite).times(1).with(nodeStopped).only(onSQLite),
 	growing(archive, timed(compact.has("rchived"))).times(1).with(nodeStopped).only(onPostgres),
 	growing(archive, compact, timed(kith("history verify").has("object"))).times(2).with(nodeStopped).only(onPostgres),
 	flat(archive, compact, timed(kith("history adopt").has("own"))).times(1).with(nodeStopped).only(onPostgres),

@@ -145,6 +145,9 @@ func keySetFindings(ctx context.Context, url string) []doctor.Finding {
 func storeFindings(ctx context.Context, cfg *config.Config) (ofDatabase, ofCluster []doctor.Finding) {
 	if !cfg.Store.Postgres() {
 		file := database.File(cfg)
+		if err := sqlite.CheckNotMoved(file); err != nil {
+			return []doctor.Finding{{Level: doctor.Fatal, What: file + ": " + err.Error()}}, nil
+		}
 		return slices.Concat(databaseFindings(file), diskFindings(disk.Of(file)), sqliteVersionFindings(ctx, file), sqliteDefectFindings(ctx, file)), nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, doctorLooks)

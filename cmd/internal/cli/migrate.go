@@ -106,8 +106,8 @@ func migrateDatabase(ctx context.Context, c *console, cfg *config.Config, pendin
 		db, err = postgres.Open(ctx, cfg.Store.URL, postgres.Options{Logger: log, Wait: true, History: postgres.HistoryOptions{URL: cfg.History.URL}})
 	case pending:
 		db, err = database.OpenSQLite(ctx, cfg, log)
-	default:
-		return nil
+	default: // "up to date" would hide that store.url names the wrong database
+		return sqlite.CheckNotMoved(database.File(cfg))
 	}
 	if err != nil {
 		return err

@@ -25,8 +25,11 @@ type moveCommand struct {
 // Help shows examples.
 func (moveCommand) Help() string {
 	return `Stop the node first. Everything in its SQLite database is copied and verified in one
-transaction, so an interrupted move can simply be repeated. The SQLite file is kept.
-Afterwards, set store.url to the same URL.
+transaction, so an interrupted move can simply be repeated. Afterwards, set store.url to
+the same URL.
+
+The SQLite file is kept, with a marker such as kith.db.moved beside it. While the marker
+exists, nodes and commands that write refuse the file; kith backup and kith move still read it.
 
 Examples:
 
@@ -66,7 +69,7 @@ var errMovedCopy = errors.New("a copy was moved")
 func (cmd *moveCommand) move(ctx context.Context, c *console, file string) error {
 	from, err := sqlite.Open(migration.WithAdmission(ctx, func(ctx context.Context) error {
 		return cmp.Or(cmd.moveCopy(ctx, c, file), errMovedCopy)
-	}), file, sqlite.Options{})
+	}), file, sqlite.Options{AllowMoved: true})
 	if errors.Is(err, errMovedCopy) {
 		return nil
 	} else if err != nil {
@@ -123,6 +126,9 @@ func (cmd *moveCommand) fill(ctx context.Context, c *console, file string, from 
 	if err != nil {
 		return fmt.Errorf("move to %s: %w", to.Name(), err)
 	}
+	if err := sqlite.MarkMoved(file, to.Name()); err != nil {
+		return fmt.Errorf("the data is in %s, but %s could not be marked as moved: %w; correct this and run the command again", to.Name(), file, err)
+	}
 	outcome := "copied and verified"
 	if moved.Already {
 		outcome = "already moved; verified"
@@ -131,6 +137,7 @@ func (cmd *moveCommand) fill(ctx context.Context, c *console, file string, from 
 	if moved.Damaged > 0 {
 		fmt.Fprintf(c.err, "kith: %d fixes are damaged in the SQLite file and were skipped\n", moved.Damaged)
 	}
+	fmt.Fprintf(c.out, "Nodes refuse the SQLite file while %s exists.\n", file+sqlite.MovedSuffix)
 	fmt.Fprintln(c.out, "Set store.url to the PostgreSQL URL and start the node. Once it works, delete the SQLite file: it still holds positions.")
 	return nil
 }

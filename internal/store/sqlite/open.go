@@ -39,6 +39,8 @@ type Options struct {
 	RecentRows int
 	// Logger hears of failures of background work. Default: nobody.
 	Logger *slog.Logger
+	// AllowMoved opens the database although MarkMoved has marked it.
+	AllowMoved bool
 
 	packRows  int // rows in a pack
 	stepRows  int // rows written under one hold of the writer lock
@@ -162,6 +164,12 @@ func (db *DB) open(ctx, background context.Context) (err error) {
 	}
 	if db.owner, err = own(ctx, db.path, min(db.o.BusyTimeout, 2*time.Second)); err != nil {
 		return err
+	}
+	// A move writes its marker while it owns the database, so an earlier check could miss it.
+	if !db.o.AllowMoved {
+		if err := CheckNotMoved(db.path); err != nil {
+			return err
+		}
 	}
 	// Only now may the file be touched: closing a file ends all POSIX locks that
 	// this process has on it, also those of another DB.

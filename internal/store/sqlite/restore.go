@@ -73,6 +73,9 @@ func Restore(ctx context.Context, backup, database string, o RestoreOptions) (re
 		return report, opening(database, err)
 	}
 	defer lock.release()
+	if err := CheckNotMoved(database); err != nil {
+		return report, opening(database, err)
+	}
 	removePartial := func() {
 		for _, suffix := range suffixes {
 			_ = os.Remove(partial + suffix)
