@@ -2,7 +2,6 @@ package model
 
 import (
 	"fmt"
-	"sync"
 	"sync/atomic"
 
 	"github.com/kith-nearby/kith/geo"
@@ -146,12 +145,10 @@ type RoomNews struct {
 	peerCard atomic.Pointer[func() (presence.Card, error)]
 }
 
-// PeerCard returns the card of Peer. Only the first caller's read runs, and the others share its result.
-func (n *RoomNews) PeerCard(read func() (presence.Card, error)) (presence.Card, error) {
-	if n.peerCard.Load() == nil {
-		n.peerCard.CompareAndSwap(nil, new(sync.OnceValues(read)))
-	}
-	return (*n.peerCard.Load())()
+// SharePeerCard returns the reader of Peer's card that the first caller has offered, so that all share one reading.
+func (n *RoomNews) SharePeerCard(read func() (presence.Card, error)) func() (presence.Card, error) {
+	n.peerCard.CompareAndSwap(nil, &read)
+	return *n.peerCard.Load()
 }
 
 // String says what it is about, without positions and words.

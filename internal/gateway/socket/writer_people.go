@@ -4,6 +4,7 @@ import (
 	"context"
 	"hash/maphash"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/model"
@@ -95,7 +96,8 @@ func (c *Conn) readCards(all []unmet) ([]model.Person, error) {
 	for _, u := range all {
 		// Shared readings run one after another, so a slow store gets one statement for the rest.
 		if inTime := c.sockets.hub.clock()-began < cardsWithin; u.came != nil && inTime {
-			card, err := u.came.PeerCard(func() (presence.Card, error) { return c.sharedCard(u.user) })
+			read := sync.OnceValues(func() (presence.Card, error) { return c.sharedCard(u.user) })
+			card, err := u.came.SharePeerCard(read)()
 			if err != nil {
 				return nil, err
 			}
