@@ -91,6 +91,7 @@ channels:
       roomLeft: {$ref: '#/components/messages/roomLeft'}
       roomAbsent: {$ref: '#/components/messages/roomAbsent'}
       roomRetracted: {$ref: '#/components/messages/roomRetracted'}
+      roomEdited: {$ref: '#/components/messages/roomEdited'}
       roomPositions: {$ref: '#/components/messages/roomPositions'}
       roomMessage: {$ref: '#/components/messages/roomMessage'}
       roomSignalled: {$ref: '#/components/messages/roomSignalled'}
@@ -160,6 +161,7 @@ operations:
       - {$ref: '#/channels/socket/messages/roomLeft'}
       - {$ref: '#/channels/socket/messages/roomAbsent'}
       - {$ref: '#/channels/socket/messages/roomRetracted'}
+      - {$ref: '#/channels/socket/messages/roomEdited'}
       - {$ref: '#/channels/socket/messages/roomPositions'}
       - {$ref: '#/channels/socket/messages/roomMessage'}
       - {$ref: '#/channels/socket/messages/roomSignalled'}
@@ -185,7 +187,7 @@ components:
           radius_m: {type: number, minimum: 100, description: 'Metres within which friends are shown, for as long as this connection is open', examples: [5000]}
           self: {type: boolean, default: false, description: 'Send `self` messages', examples: [true]}
           absent_events: {type: boolean, default: false, description: 'Send a room event `absent` for a changed absent member, instead of a new `state`. A guest can set it too', examples: [true]}
-          retractions: {type: boolean, default: false, description: 'Send a room event `retracted` when a kick deletes messages, instead of a new `state`. A guest can set it too', examples: [true]}
+          short_events: {type: boolean, default: false, description: 'Send the room events `retracted` and `edited` instead of a new `state`, which is large in a large room. A guest can set it too', examples: [true]}
           rooms: {type: boolean, default: false, description: 'Enter all rooms that the user belongs to, even after the offline grace; a `state` of each follows', examples: [true]}
           ack_delay_ms: {$ref: '#/components/schemas/ackDelay'}
           ping_s: {$ref: '#/components/schemas/askedPing'}
@@ -627,7 +629,7 @@ components:
     roomKick:
       name: room
       summary: Remove a person from a room
-      description: The owner only. The person may also be offline or have left. All invites are revoked, and the person returns only by one that is made later. Their messages are removed; if there were any, the peers get a new state. Those who are in the room only through the person's invites are removed too, but are not banned and keep their messages.
+      description: The owner only. The person may also be offline or have left. All invites are revoked, and the person returns only by one that is made later. Their messages are removed; if there were any, the peers get a new state, or `retracted`. Those who are in the room only through the person's invites are removed too, but are not banned and keep their messages.
       examples:
         - payload: {"type": "room", "id": "q1", "op": "kick", "room": "ride", "user": "bob"}
       payload:
@@ -1067,7 +1069,7 @@ components:
       name: room
       summary: The messages of a kicked person are deleted
       description: |
-        Only with `retractions` in `connect`. Remove every message of that user from the room. The event
+        Only with `short_events` in `connect`. Remove every message of that user from the room. The event
         changes neither `v` nor `n`.
       examples:
         - payload: {"type": "room", "room": "ride", "event": "retracted", "user": "max"}
@@ -1079,6 +1081,22 @@ components:
           room: {type: string}
           event: {const: retracted}
           user: {$ref: '#/components/schemas/peer'}
+    roomEdited:
+      name: room
+      summary: The name, end or capacity of a room has changed
+      description: Only with `short_events` in `connect`. It has all three values, and changes neither `v` nor `n`.
+      examples:
+        - payload: {"type": "room", "room": "ride", "event": "edited", "name": "Sunday ride", "until": 1790086400000, "capacity": 20}
+      payload:
+        type: object
+        required: [type, room, event, name, until, capacity]
+        properties:
+          type: {const: room}
+          room: {type: string}
+          event: {const: edited}
+          name: {type: string}
+          until: {type: integer}
+          capacity: {type: integer}
     roomPositions:
       name: room
       summary: New positions of peers

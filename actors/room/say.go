@@ -116,16 +116,7 @@ func (t *turn) retract(author presence.PublicID) {
 	if t.dropMessages(author); len(t.messages) == had || t.suspended {
 		return
 	}
-	news := t.news(&model.RoomNews{Event: model.Retracted, User: author})
-	for _, p := range t.peers {
-		switch {
-		case p.entering:
-		case p.retractions:
-			t.send(p, news)
-		default: // on a node of 0.11
-			t.tellState(p, 0)
-		}
-	}
+	t.tellShort(&model.RoomNews{Event: model.Retracted, User: author})
 }
 
 // dropMessages also withholds those that are being saved. Their numbers stay used.

@@ -226,10 +226,6 @@ func (t *turn) onRoomChanged(m *protocol.RoomChanged) {
 		t.tellAll(&model.RoomNews{Event: model.SpotsChanged, V: t.v, Spots: is.Spots})
 	}
 	if is.Name != was.Name || is.Capacity != was.Capacity || is.Until != was.Until {
-		for _, p := range t.peers {
-			if !p.entering { // its curbs are not known yet
-				t.tellState(p, 0)
-			}
-		}
+		t.tellShort(&model.RoomNews{Event: model.RoomEdited, State: &model.RoomView{Name: is.Name, Until: is.Until, Capacity: is.Capacity}})
 	}
 }

@@ -65,7 +65,7 @@ func (t *turn) enterRoom(in *inRoom, m protocol.Enter) {
 	default:
 		in.shown = t.shownIn(in)
 		m.Stay, m.Shown, m.Seq, m.Reviews = in.stay, in.shown, in.seq, in.reviews
-		m.Retractions = true
+		m.ShortEvents = true
 		t.askForAbsent(&m)
 		t.out.Start(in.address(), &m)
 		if !in.monitored && t.cfg.RoomCheck > 0 {

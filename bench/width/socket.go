@@ -133,7 +133,7 @@ func (s *socket) close() {
 func (w *world) connect(ctx context.Context, user string, received *atomic.Int64) *socket {
 	s := dial(ctx, w.kith.Public, received)
 	view := s.expect(`{"type":"friends"`)
-	s.ask(ctx, fmt.Sprintf(`"type":"connect","device":"phone","ping_s":300,"absent_events":true,"retractions":true,"token":%q`, w.token(user)))
+	s.ask(ctx, fmt.Sprintf(`"type":"connect","device":"phone","ping_s":300,"absent_events":true,"short_events":true,"token":%q`, w.token(user)))
 	s.send(ctx, `"type":"fix",`+w.nextFix(user))
 	view.frame(ctx)
 	w.mu.Lock()

@@ -113,15 +113,19 @@ const (
 	RoomMoved                      // V: a new tenure has begun; RoomState follows
 	AbsentChanged                  // Peer: the new entry of somebody who is absent
 	Retracted                      // User: a kicked author, whose messages are deleted
+	RoomEdited                     // State, with only Name, Until and Capacity
 )
 
 var roomEvents = [...]string{
 	RoomState: "state", PeerCame: "peer", PeerLeft: "left", PeersMoved: "positions", RoomSaid: "message",
 	RoomSignal: "signal", SpotsChanged: "pins", RoomEnding: "ending", RoomClosed: "closed", RoomMoved: "moved",
-	AbsentChanged: "absent", Retracted: "retracted",
+	AbsentChanged: "absent", Retracted: "retracted", RoomEdited: "edited",
 }
 
 func (e RoomEvent) String() string { return roomEvents[e] }
+
+// Short reports whether e stands in for a state, which a client gets unless it has asked for such events.
+func (e RoomEvent) Short() bool { return e == Retracted || e == RoomEdited }
 
 // RoomNews is what a client is told of a room. One serves all who are told the same,
 // so it is immutable but for its caches.

@@ -94,7 +94,7 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 			f.Age = time.Duration(min(ms, float64(MaxAge.Milliseconds()))) * time.Millisecond
 		}
 		return ok
-	case mOn, mSelf, mRooms, mAbsentEvents, mRetractions, mAwaited, mMore, mEndMatches:
+	case mOn, mSelf, mRooms, mAbsentEvents, mShortEvents, mAwaited, mMore, mEndMatches:
 		*f.flag(m), ok = s.bool()
 		return ok
 	case mLinger:
@@ -127,8 +127,8 @@ func (f *Frame) flag(m member) *bool {
 		return &f.Rooms
 	case mAbsentEvents:
 		return &f.AbsentEvents
-	case mRetractions:
-		return &f.Retractions
+	case mShortEvents:
+		return &f.ShortEvents
 	case mAwaited:
 		return &f.Awaited
 	case mMore:
@@ -274,7 +274,7 @@ func readItems(s *scanner, items []Item) []Item {
 type need struct{ must, may member }
 
 var needs = [typeCount]need{
-	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf | mRooms | mAbsentEvents | mRetractions | mAckDelay | mView | mPing},
+	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf | mRooms | mAbsentEvents | mShortEvents | mAckDelay | mView | mPing},
 	Fix:       {may: mMore},
 	Fixes:     {must: mFixes, may: mMore},
 	Radius:    {must: mRadius},
@@ -411,7 +411,7 @@ var memberNames = map[member]struct{ name, must string }{
 	mStranger: {"stranger", "must be an id from the list of strangers."},
 
 	mAbsentEvents: {"absent_events", "must be true or false."},
-	mRetractions:  {"retractions", "must be true or false."},
+	mShortEvents:  {"short_events", "must be true or false."},
 	mEndMatches:   {"end_matches", "must be true or false."},
 }
 

@@ -100,7 +100,7 @@ type Frame struct {
 	Greeter  presence.PublicID // replaces Stranger: the user of a greeting
 
 	AbsentEvents bool // connect: send `absent` events of rooms
-	Retractions  bool // connect: send `retracted` events of rooms
+	ShortEvents  bool // connect: send `retracted` and `edited` events of rooms
 
 	Background bool          // connect: the connection starts without views
 	Ping       time.Duration // connect: the silence that the client asks for before a ping; 0 = not given
@@ -156,7 +156,7 @@ const (
 	mSelf
 	mRooms
 	mAbsentEvents
-	mRetractions
+	mShortEvents
 	mAckDelay
 	mView
 	mPing

@@ -43,6 +43,10 @@ func appendRoomNews(b []byte, n *model.RoomNews) []byte {
 		b = AppendRoomPeer(append(b, `,"absent":`...), n.Peer)
 	case model.Retracted:
 		b = appendPlain(b, `,"user":"`, string(n.User))
+	case model.RoomEdited:
+		b = appendString(append(b, `,"name":`...), n.State.Name)
+		b = appendUint(b, `,"until":`, uint64(n.State.Until))
+		b = appendUint(b, `,"capacity":`, uint64(n.State.Capacity))
 	case model.PeersMoved:
 		return AppendRoomPositions(b, n.Positions)
 	case model.RoomSaid:

@@ -226,7 +226,7 @@ export interface Room {
 /** What happened in a room; `client.rooms` has it already. docs/asyncapi.yaml lists the members. */
 export interface RoomEvent {
   room: string;
-  event: "state" | "peer" | "left" | "absent" | "positions" | "message" | "retracted" | "signal" | "pins" | "moved" | "ending" | "closed";
+  event: "state" | "peer" | "left" | "absent" | "positions" | "message" | "signal" | "pins" | "moved" | "ending" | "closed";
   [member: string]: unknown;
 }
 

@@ -332,7 +332,7 @@ export class KithClient extends Commands {
     this.#radius = radius_m;
     this.#askedAt = this.#clock.now();
     const who = typeof this.#token === "string" ? { token: this.#token } : this.#token;
-    this.#socket.send({ type: "connect", ...who, device, radius_m, ack_delay_ms, ping_s, view, self: self || undefined, rooms: true, absent_events: true, retractions: true });
+    this.#socket.send({ type: "connect", ...who, device, radius_m, ack_delay_ms, ping_s, view, self: self || undefined, rooms: true, absent_events: true, short_events: true });
   }
 
   #tellView() {

@@ -3,6 +3,8 @@
 import { randomName } from "./device.js";
 
 const GONE = ["left", "closed"];
+/** These events stand in for a state, and the app is told the state that results. */
+const SHORT = ["retracted", "edited"];
 const UNANSWERED = ["not_connected", "timeout"];
 
 const byUser = (peers) => new Map(peers.map((peer) => [peer.user, peer]));
@@ -48,6 +50,9 @@ function changed(room, message, me) {
     }
     case "retracted":
       after.messages = room.messages.filter(({ user }) => user !== message.user);
+      break;
+    case "edited":
+      Object.assign(after, { name: message.name, until: message.until, capacity: message.capacity });
       break;
     case "pins":
       after.pins = message.pins;
@@ -114,7 +119,8 @@ export class Rooms {
       const after = changed(before, message, this.#me());
       if (after === undefined) return void this.#again(room);
       this.#all.set(room, after);
-    } else if (before !== undefined && event === "message") return; // the awaited state has it
+      if (SHORT.includes(event)) return void this.#tell({ type, event: "state", ...after, peers: [...after.peers.values()], absent: [...after.absent.values()] });
+    } else if (SHORT.includes(event) || (before !== undefined && event === "message")) return; // the awaited state has it
     this.#tell(message);
     if (event !== "state" || before === undefined) return;
     for (const missed of rest.messages) if (missed.n > before.n) this.#tell({ type, room, event: "message", ...missed });

@@ -113,7 +113,7 @@ func (a *arrival) acceptValue(p any) bool {
 	case *protocol.News:
 		return p.News != nil
 	case *model.RoomNews:
-		return (p.Event != model.RoomState || p.State != nil) &&
+		return (p.Event != model.RoomState && p.Event != model.RoomEdited || p.State != nil) &&
 			(p.Event != model.PeerCame && p.Event != model.AbsentChanged || p.Peer != nil) &&
 			(p.Event != model.RoomSaid || p.Message != nil)
 	}

@@ -83,7 +83,7 @@ var enumerations = lastValues(
 	model.Lately(2),
 	model.StrangersUnavailable,
 	presence.OwnerRole,
-	model.Retracted,
+	model.RoomEdited,
 	presence.WhyEnded,
 	protocol.NotNow,
 	actors.NoConnection,

@@ -12,7 +12,7 @@
 //	SetRadius      gateway                   user  once
 //	WatchSelf      gateway                   user  once, after Attach
 //	WatchAbsent    gateway                   user  once, after Attach
-//	WantState      gateway                   user  once per retraction
+//	WantState      gateway                   user  once per short room event
 //	WatchFar       gateway                   user  once, after Attach
 //	SetView        gateway                   user  once, after Attach
 //	ListFriends    gateway                   user  once, answered by Reply

@@ -277,6 +277,7 @@ func roomFrames(at *presence.Position) map[string][2][]byte {
 		"roomLeft":      {frame(&model.RoomNews{Event: model.PeerLeft, User: "bob", Peer: &guest}), frame(&model.RoomNews{Event: model.PeerLeft, User: "bob"})},
 		"roomAbsent":    {frame(&model.RoomNews{Event: model.AbsentChanged, Peer: &guest}), frame(&model.RoomNews{Event: model.AbsentChanged, Peer: &bob})},
 		"roomRetracted": both(&model.RoomNews{Event: model.Retracted, User: "max"}),
+		"roomEdited":    both(&model.RoomNews{Event: model.RoomEdited, State: &model.RoomView{}}),
 		"roomPositions": both(&model.RoomNews{Event: model.PeersMoved, Positions: []model.RoomPosition{{User: "ann", Position: at}, {User: "bob"}}}),
 		"roomMessage":   {frame(&model.RoomNews{Event: model.RoomSaid, Message: full}), frame(&model.RoomNews{Event: model.RoomSaid, Message: bare})},
 		"roomSignalled": both(&model.RoomNews{Event: model.RoomSignal, User: "bob", Data: []byte("{}")}),

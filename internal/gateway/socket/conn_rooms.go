@@ -216,14 +216,15 @@ func (c *Conn) tooMuchNews() {
 }
 
 func (c *Conn) tellLocked(n *model.RoomNews) {
+	// What a link's clients are told is derived from states.
+	if needsState := n.Event.Short() && (!c.out.shortEvents || followlink.Is(n.Room)); needsState {
+		c.sockets.ports.Live.WantState(c.user, c.id, n.Room)
+		return
+	}
 	if c.phase == open && followlink.Is(n.Room) {
 		n = c.ofLink(n)
 	}
 	if n == nil || c.phase != open || n.Event == model.PeersMoved && c.out.viewing&background != 0 {
-		return
-	}
-	if n.Event == model.Retracted && !c.out.retractions {
-		c.sockets.ports.Live.WantState(c.user, c.id, n.Room)
 		return
 	}
 	p := c.out.waiting()

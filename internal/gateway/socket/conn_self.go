@@ -18,7 +18,7 @@ func (c *Conn) attachLive(connect *wire.Frame, radius float32) {
 		c.entry.asksForFix = asksForFix
 	}
 	c.out.ackDelay, c.due.ping = connect.AckDelay, c.sockets.hub.cfg.grantPing(connect.Ping)
-	c.out.retractions = connect.Retractions
+	c.out.shortEvents = connect.ShortEvents
 	if connect.Background {
 		c.out.viewing = background | awaitsFriends
 	}

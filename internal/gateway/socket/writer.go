@@ -29,7 +29,7 @@ type output struct {
 	flushing  bool // a flush is queued or running
 	viewing   viewing
 
-	retractions bool // the client has asked for `retracted` events
+	shortEvents bool // the client has asked for the room events that stand in for a state
 
 	joinsUntil time.Duration // the recent joins, at one per joinPace, would last until then
 

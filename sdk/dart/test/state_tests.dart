@@ -94,10 +94,10 @@ final Map<String, WorldTest> stateTests = {
     await w.say(room('peer', {'v': 8, 'peer': bob}));
     same(rooms.joined['r']?.absent.length, 0);
   },
-  'a retracted event removes the messages of one author': (w) async {
+  'short events remove the messages of one author, and edit the room': (w) async {
     final rooms = w.create().rooms;
     await w.accept();
-    same(w.socket.frames.first['retractions'], true);
+    same(w.socket.frames.first['short_events'], true);
     Json said(int n, String user) => {'n': n, 'user': user, 'ts': 1790000000000, 'text': 'hello'};
     await w.say({
       ...roomState,
@@ -107,6 +107,9 @@ final Map<String, WorldTest> stateTests = {
     await w.say(room('retracted', {'user': 'max'}));
     await w.say(room('message', said(3, 'bob')));
     same(rooms.joined['r']?.messages.map((message) => message.n).join(','), '1,3');
+    await w.say(room('edited', {'name': 'Walk', 'until': 1790000009000, 'capacity': 5}));
+    final edited = rooms.joined['r']!;
+    same((edited.name, edited.until.millisecondsSinceEpoch, edited.capacity), ('Walk', 1790000009000, 5));
   },
   'an absent event replaces one entry, and a full room is named': (w) async {
     final rooms = w.create().rooms;

@@ -183,7 +183,7 @@ func (c *Client) Rooms() map[string]Room {
 func (c *Client) hello(token string) map[string]any {
 	hello := map[string]any{
 		"type": "connect", "device": c.opt.Device, "ping_s": cmp.Or(max(c.opt.Ping, 0), longestPing).Seconds(),
-		"rooms": true, "absent_events": true, "retractions": true,
+		"rooms": true, "absent_events": true, "short_events": true,
 	}
 	if c.opt.AckDelay > 0 {
 		hello["ack_delay_ms"] = min(c.opt.AckDelay, 30*time.Second).Milliseconds()
@@ -290,6 +290,12 @@ func (c *Client) inRoom(m *RoomEvent) (missed []RoomMessage, report bool) {
 			Room: m.Room, Name: m.Name, Role: m.Role, Until: m.Until, Capacity: m.Capacity, Keep: m.Keep, Kind: m.Kind,
 			Peers: byUser(m.Peers), Absent: byUser(m.Absent), Pins: m.Pins, Messages: m.Messages, v: m.V, n: m.N,
 		}
+	case m.Event == "retracted" || m.Event == "edited":
+		if r == nil || r.joining { // the awaited state has it
+			return nil, false
+		}
+		r.apply(m, c.user)
+		*m = r.state()
 	case r == nil:
 	case m.Event == "closed" || m.Event == "left" && m.User == c.user:
 		delete(c.rooms, m.Room)
@@ -301,6 +307,16 @@ func (c *Client) inRoom(m *RoomEvent) (missed []RoomMessage, report bool) {
 		r.apply(m, c.user)
 	}
 	return missed, true
+}
+
+// state returns the event that the server would have sent instead of a short one.
+func (r *Room) state() RoomEvent {
+	return RoomEvent{
+		Room: r.Room, Event: "state", V: r.v, RoomMessage: RoomMessage{N: r.n},
+		Name: r.Name, Role: r.Role, Until: r.Until, Capacity: r.Capacity, Keep: r.Keep, Kind: r.Kind,
+		Peers: slices.Collect(maps.Values(r.Peers)), Absent: slices.Collect(maps.Values(r.Absent)),
+		Pins: r.Pins, Messages: slices.Clone(r.Messages),
+	}
 }
 
 func byUser(peers []Peer) map[string]Peer {
@@ -348,6 +364,8 @@ func (r *Room) apply(m *RoomEvent, me string) {
 		r.Messages = r.Messages[max(0, len(r.Messages)-lastMessages):]
 	case "retracted":
 		r.Messages = slices.DeleteFunc(slices.Clone(r.Messages), func(said RoomMessage) bool { return said.User == m.User })
+	case "edited":
+		r.Name, r.Until, r.Capacity = m.Name, m.Until, m.Capacity
 	case "pins":
 		r.Pins = m.Pins
 	}

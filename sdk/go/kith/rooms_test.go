@@ -44,16 +44,22 @@ func TestAbsentEventReplacesOneEntry(t *testing.T) {
 	require.Equal(t, map[string]Peer{"eve": {User: "eve"}, "ann": {User: "ann", TS: 5}}, c.Rooms()["r"].Absent)
 }
 
-func TestRetractedEventRemovesAnAuthorsMessages(t *testing.T) {
-	c := New(Options{})
-	require.Equal(t, true, c.hello("")["retractions"])
+func TestShortEventsAreReportedAsStates(t *testing.T) {
+	var last RoomEvent
+	c := New(Options{OnRoom: func(e RoomEvent) { last = e }})
+	require.Equal(t, true, c.hello("")["short_events"])
 	for _, event := range []string{
-		`"state","v":1,"n":2,"messages":[{"n":1,"user":"bob"},{"n":2,"user":"max"}]`,
-		`"retracted","user":"max"`, `"message","n":3,"user":"bob"`,
+		`"state","v":1,"n":2,"peers":[{"user":"bob"}],"messages":[{"n":1,"user":"bob"},{"n":2,"user":"max"}]`,
+		`"retracted","user":"max"`, `"message","n":3,"user":"bob"`, `"edited","name":"Walk","until":9,"capacity":5`,
 	} {
 		require.NoError(t, (&socket{client: c}).onRoom([]byte(`{"room":"r","event":`+event+`}`)))
 	}
-	require.Equal(t, []RoomMessage{{N: 1, User: "bob"}, {N: 3, User: "bob"}}, c.Rooms()["r"].Messages)
+	kept := []RoomMessage{{N: 1, User: "bob"}, {N: 3, User: "bob"}}
+	require.Equal(t, kept, c.Rooms()["r"].Messages)
+	require.Equal(t, RoomEvent{
+		Room: "r", Event: "state", V: 1, RoomMessage: RoomMessage{N: 3}, Name: "Walk", Until: 9, Capacity: 5,
+		Peers: []Peer{{User: "bob"}}, Messages: kept,
+	}, last)
 }
 
 func TestR4_MessagesAroundAGapAreEventsOnceAndInOrder(t *testing.T) {

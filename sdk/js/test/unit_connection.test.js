@@ -10,7 +10,7 @@ test("J4: the first frame is connect, with the token, the device and the radius"
   assert.equal(w.ws.protocol, "kith.v1.json");
   assert.deepEqual(w.ws.sent, []);
   w.ws.accept();
-  assert.deepEqual(w.ws.sent, [{ type: "connect", token: "a token", device: "phone", ack_delay_ms: 1000, ping_s: 300, radius_m: 500, rooms: true, absent_events: true, retractions: true }]);
+  assert.deepEqual(w.ws.sent, [{ type: "connect", token: "a token", device: "phone", ack_delay_ms: 1000, ping_s: 300, radius_m: 500, rooms: true, absent_events: true, short_events: true }]);
   assert.equal(w.client.state, "connecting");
 });
 
@@ -398,7 +398,7 @@ test("an error before the welcome: a bad radius is left out, other fields end it
   w.ws.accept();
   const bad = { type: "error", code: "bad_field", field: "radius_m", message: "too small", temporary: false };
   w.ws.say(bad);
-  assert.deepEqual(w.ws.sent.at(-1), { type: "connect", token: "a token", device: "default", ack_delay_ms: 1000, ping_s: 300, rooms: true, absent_events: true, retractions: true });
+  assert.deepEqual(w.ws.sent.at(-1), { type: "connect", token: "a token", device: "default", ack_delay_ms: 1000, ping_s: 300, rooms: true, absent_events: true, short_events: true });
   assert.deepEqual(w.take("error").map(({ code, field, message }) => [code, field, message]), [["bad_field", "radius_m", "too small"]]);
   w.ws.say({ ...bad, field: "device", message: "no good" });
   assert.deepEqual(w.take("state").at(-1), { state: "closed", code: 0, reason: "no good", retryInMs: undefined });

@@ -91,13 +91,16 @@ test("R3: people move between the peers and the absent", () => {
   assert.deepEqual(lists(), ["", "sam"]);
 });
 
-test("a retraction removes the messages of one author, and leaves no gap", () => {
-  const { say, room, asked } = stage();
+test("a short event changes the room, leaves no gap, and is reported as a state", () => {
+  const { say, room, asked, told } = stage();
   say("message", { n: 4, user: "bob", text: "hello" });
   say("message", { n: 5, user: "max", text: "spam" });
   say("retracted", { user: "max" });
+  say("edited", { name: "Walk", until: 9, capacity: 5 });
   say("message", { n: 6, user: "bob", text: "better" });
   assert.deepEqual([room().messages.map(({ n }) => n), asked], [[4, 6], []]);
+  assert.deepEqual([room().name, room().until, room().capacity], ["Walk", 9, 5]);
+  assert.deepEqual(told, ["state", "message", "message", "state", "state", "message"]);
 });
 
 /** A connected client in the room r, whose last message was the first. */

@@ -350,7 +350,7 @@ final class KithClient {
 
   _Json _connectFields() {
     _connectedInBackground = _background;
-    const rooms = {'rooms': true, 'absent_events': true, 'retractions': true};
+    const rooms = {'rooms': true, 'absent_events': true, 'short_events': true};
     return {..._settings, 'device': device, ...rooms, if (_background) 'view': false};
   }
 

@@ -3,9 +3,9 @@ part of '../kith_client.dart';
 /// A room that the user is in. The client keeps it up to date.
 final class Room {
   Room._(_Json json)
-    : name = json.get('name'),
-      until = json.time('until'),
-      capacity = json.get('capacity'),
+    : _name = json.get('name'),
+      _until = json.time('until'),
+      _capacity = json.get('capacity'),
       keep = json.flag('keep'),
       kind = json.get('kind'),
       _role = _roleIn(json),
@@ -15,9 +15,13 @@ final class Room {
       _messages = [...json.objects('messages', RoomMessage._)],
       _v = json.get('v'),
       _n = json.get('n');
-  final String name;
-  final DateTime until;
-  final int capacity;
+  String _name;
+  DateTime _until;
+  int _capacity;
+
+  String get name => _name;
+  DateTime get until => _until;
+  int get capacity => _capacity;
 
   /// Whether the server stores the messages and each member's last position until the room ends.
   final bool keep;
@@ -65,6 +69,10 @@ final class Room {
         }
       case 'retracted':
         _messages.removeWhere((message) => message.user == _userOf(frame));
+      case 'edited':
+        _name = frame.get('name');
+        _until = frame.time('until');
+        _capacity = frame.get('capacity');
       case 'pins':
         _pins = frame.objects('pins', Pin._);
       case 'message':
@@ -153,10 +161,11 @@ final class Rooms {
         _session.emit(RoomSignalReceived(id, _userOf(frame), frame['data']));
       case 'ending':
         _session.emit(RoomEnding(id));
-      case 'peer' || 'left' || 'absent' || 'positions' || 'pins' || 'message' || 'retracted'
+      case 'peer' || 'left' || 'absent' || 'positions' || 'pins' || 'message' || 'retracted' || 'edited'
           when _rooms.containsKey(id):
         final applied = !_rejoining.contains(id) && _rooms[id]!._apply(frame, _session.user);
         if (!applied) _rejoin(id);
+        if (event == 'edited') _session.clock.noteServerTime(_rooms[id]!.until);
         if (event != 'message') return _session.emit(RoomChanged(id));
         if (applied) _session.emit(RoomMessageReceived(id, RoomMessage._(frame))); // otherwise the state has it
     }
