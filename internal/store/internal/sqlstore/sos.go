@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/fence"
@@ -23,6 +25,11 @@ type sosRow struct {
 func (s *sosRow) told() (modes map[presence.UserID]presence.Mode) {
 	_ = json.Unmarshal([]byte(s.viewers), &modes) // a new SOS has none
 	return modes
+}
+
+// wasTold reports whether told has a friend. Each friend may ask, so it does not decode thousands of others.
+func (s *sosRow) wasTold(friend presence.UserID) bool {
+	return strings.Contains(s.viewers, `"`+strconv.FormatUint(uint64(friend), 10)+`":`)
 }
 
 // alert returns the SOS as a friend with a mode may see it.

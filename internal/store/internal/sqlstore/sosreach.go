@@ -80,7 +80,7 @@ func (db *DB) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender pr
 			return err
 		}
 		s, err := tx.readSOS(u.ID)
-		if _, told := s.told()[viewer]; err == nil && !told {
+		if err == nil && !s.wasTold(viewer) {
 			err = store.ErrNotFound
 		}
 		if err == nil { // former friends stay among those who were told
