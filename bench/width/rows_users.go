@@ -148,8 +148,9 @@ var lockoutRows = group{rows: []row{
 	growing(timed(kith("user disconnect", "{me}")), signedOut).spendingHub(),
 	growing(timed(suspend), resume).spendingHub(),
 	growing(timed(kith("user suspend", "{me}").reachesAll(gone, aboutMe)), resume).spendingHub(),
-	flat(backend("PUT /v1/users/{me}/suspension"), timed(resume), profile.lacks(`"suspended":true`)).spendingHub(),
-	flat(backend("PUT /v1/users/{me}/suspension"), timed(kith("user resume", "{me}")), profile.lacks(`"suspended":true`)).spendingHub(),
+	// Each friend gets the user's last known position back.
+	growing(backend("PUT /v1/users/{me}/suspension"), timed(resume), profile.lacks(`"suspended":true`)).spendingHub(),
+	growing(backend("PUT /v1/users/{me}/suspension"), timed(kith("user resume", "{me}")), profile.lacks(`"suspended":true`)).spendingHub(),
 }}
 
 var (

@@ -65,6 +65,8 @@ func (a *Accounts) messages(c *store.Change, requests *lately) (all announcement
 		all.user(c.Introduced, meChanged(&model.Me{Introduced: true}))
 	case c.Greeted != nil:
 		all.user(c.Greeted.User, meChanged(&model.Me{Greetings: []string{c.Greeted.ID}}))
+	case c.MatchEnded != nil && c.MatchEnded.Resumed: // it makes an open map read the last known position
+		all.user(c.MatchEnded.Friend, &protocol.Withdrawn{User: c.MatchEnded.User})
 	case c.MatchEnded != nil: // the friend's actor needs the revision with which the friendship has begun anew
 		all.user(c.MatchEnded.Friend, &protocol.Withdrawn{User: c.MatchEnded.User})
 		all.user(c.MatchEnded.Friend, &protocol.Resync{})

@@ -84,7 +84,11 @@ type GreetingChange struct {
 
 // MatchEnd says that User's share with Friend has ended, and the last known position with it.
 // It is also logged for each friend when a suspension withholds that position, and when it is lifted.
-type MatchEnd struct{ User, Friend presence.UserID }
+type MatchEnd struct {
+	User, Friend presence.UserID
+	// Resumed marks the end of a suspension, which changes no friendship. Release 0.11 ignores it.
+	Resumed bool `cbor:",omitempty"`
+}
 
 // UserRef names a user by both ids.
 type UserRef struct {

@@ -71,7 +71,7 @@ func (db *DB) Suspend(ctx context.Context, id presence.UserID) (l store.Lockout,
 		if err := logOffers(ctx, tx, id, true); err != nil {
 			return err
 		}
-		if err := logLastKnown(ctx, tx, id); err != nil {
+		if err := logLastKnown(ctx, tx, id, true); err != nil {
 			return err
 		}
 		rev, err := nextRev(ctx, tx)
@@ -97,7 +97,7 @@ func (db *DB) Unsuspend(ctx context.Context, id presence.UserID) error {
 		if err := execAll(ctx, tx, []any{int64(id)}, "DELETE FROM lead_device WHERE user = ?", "UPDATE user SET suspended = 0 WHERE id = ?"); err != nil {
 			return err
 		}
-		if err := logLastKnown(ctx, tx, id); err != nil {
+		if err := logLastKnown(ctx, tx, id, false); err != nil {
 			return err
 		}
 		return logOffers(ctx, tx, id, false)

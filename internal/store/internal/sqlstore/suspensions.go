@@ -57,10 +57,10 @@ func logOffers(ctx context.Context, tx Tx, id presence.UserID, withheld bool) er
 
 // logLastKnown makes the friends' open maps drop id's last known position, and read what the
 // store now allows. The end of a match's share needs the same, so both use one kind of change.
-func logLastKnown(ctx context.Context, tx Tx, id presence.UserID) error {
+func logLastKnown(ctx context.Context, tx Tx, id presence.UserID, withheld bool) error {
 	friends, err := ScanColumn[presence.UserID](ctx, tx, "SELECT friend FROM friendship WHERE user = ?", int64(id))
 	for _, friend := range friends {
-		logChange(tx, store.Change{MatchEnded: &store.MatchEnd{User: id, Friend: friend}})
+		logChange(tx, store.Change{MatchEnded: &store.MatchEnd{User: id, Friend: friend, Resumed: !withheld}})
 	}
 	return err
 }
