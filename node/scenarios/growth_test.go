@@ -29,6 +29,7 @@ var growthCrowds = []growthCrowd{
 	{"busy room", 100, busyRoom},
 	{"festival", 2400, festivalCrowd},
 	{"friends", 30, friendsCrowd},
+	{"friends of a friend", 30, popularFriendCrowd},
 	{"lingering", 300, lingerCrowd},
 	{"links", 100, linksCrowd},
 	{"quiet room", 100, quietRoom},
@@ -278,5 +279,23 @@ func friendsCrowd(g *growth, size int) []operation {
 		name: "alerts about all friends", parts: size,
 		do:   func(int) { require.Equal(g.t, size, choose(true)) },
 		undo: func() { require.Zero(g.t, choose(false)) },
+	}}
+}
+
+// popularFriendCrowd is friendsCrowd, in which one of alice's friends is suspended.
+func popularFriendCrowd(g *growth, size int) []operation {
+	friendsCrowd(g, size)
+	suspend := func() { g.setSuspended(crowdUser(0), true) }
+	suspend()
+	return []operation{{
+		name: "lifting the suspension", undo: suspend,
+		do: func(int) { g.setSuspended(crowdUser(0), false) },
+	}, {
+		name: "opting in to strangers", exempt: "SQL steps", // the list of strangers omits each friend
+		do: func(int) {
+			g.ask("alice", http.MethodPut, "/v1/me/strangers", msg{})
+			require.Contains(g.t, g.ask("alice", http.MethodGet, "/v1/strangers", nil), `"status":"ok"`)
+		},
+		undo: func() { g.ask("alice", http.MethodDelete, "/v1/me/strangers", nil) },
 	}}
 }

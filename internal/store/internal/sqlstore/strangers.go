@@ -4,6 +4,9 @@ import (
 	"context"
 	"database/sql"
 	"math"
+	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/domain/credential"
@@ -114,11 +117,23 @@ func (db *DB) trimLookouts(ctx context.Context) error {
 // Apart implements store.Strangers. A share that will end in None counts already, because
 // actors keep the result, and nothing tells them of that end.
 func (db *DB) Apart(ctx context.Context, id presence.UserID, before presence.Millis) ([]presence.UserID, error) {
-	return readColumn[presence.UserID](ctx, db, `SELECT friend FROM friendship WHERE user = ?1 UNION SELECT other FROM blocked WHERE user = ?1
+	// The ids come as one text, because a row for each friend costs several times as much.
+	text, err := readValue[string](ctx, db, `SELECT (SELECT coalesce(string_agg(CAST(friend AS TEXT), ' '), '') FROM friendship WHERE user = ?1)
+		|| ' ' || coalesce(string_agg(CAST(other AS TEXT), ' '), '') FROM (SELECT other FROM blocked WHERE user = ?1
 			UNION SELECT user FROM blocked WHERE other = ?1 AND since < ?2
 			UNION SELECT other FROM stranger_block WHERE user = ?1 UNION SELECT user FROM stranger_block WHERE other = ?1 AND created < ?2
 			UNION SELECT user FROM kept WHERE friend = ?1 AND (mode = ?3 AND (until = 0 OR until > ?2) OR until <> 0 AND then_mode = ?3)
-			`+selectUnblockers+" ORDER BY 1", int64(id), int64(before), presence.None)
+			`+selectUnblockers+") others", int64(id), int64(before), presence.None)
+	if err != nil {
+		return nil, err
+	}
+	var all []presence.UserID
+	for field := range strings.FieldsSeq(text) {
+		other, _ := strconv.ParseInt(field, 10, 64) // the columns are integers
+		all = append(all, presence.UserID(other))
+	}
+	slices.Sort(all)
+	return slices.Compact(all), nil
 }
 
 // Secret implements store.Strangers.
