@@ -14,11 +14,25 @@ type body struct {
 	packed []byte
 }
 
-// strip returns b without the rows that out picks, and those rows. Without any
-// row left there is nothing to keep, and packer is nil.
+// strip returns b without the rows that out picks, and those rows. packer is nil if no
+// row is left, or none is lost.
 func (b *body) strip(out func(r *row) bool) (kept *packer, lost []key, err error) {
+	// Most bodies lose nothing, and packing costs more than reading.
+	u, intact := unpack(b.packed), 0
+	for lost == nil && u.next() {
+		if out(&u.row) {
+			lost = append(lost, u.row.key())
+		} else {
+			intact++
+		}
+	}
+	if lost == nil {
+		return nil, nil, u.err
+	}
 	var p packer
-	u := unpack(b.packed)
+	for again := unpack(b.packed); intact > 0 && again.next(); intact-- {
+		p.add(&again.row)
+	}
 	for u.next() {
 		if out(&u.row) {
 			lost = append(lost, u.row.key())
