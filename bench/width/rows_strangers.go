@@ -1,5 +1,7 @@
 package main
 
+import "time"
+
 var (
 	optIn        = user("PUT /v1/me/strangers", `{"for_s":7200,"pool":"`+pool+`","name":"Kim","linger":true}`).has(`"until"`)
 	strangerList = user("GET /v1/strangers")
@@ -15,15 +17,22 @@ var (
 	findReport  = openReports.saves("report", `"id":"([^"]+)"[^}]*?"reason":"{id}"`)
 )
 
+// rested waits until the hub's rate limit allows a full burst. Otherwise only the large world would
+// pause between pages, and a request costs about twice as much after a pause.
+var rested = action("", func(c *call) {
+	l := c.limiter(c.expand("{me}"))
+	time.Sleep(time.Duration((float64(l.Burst()) - l.Tokens()) / float64(l.Limit()) * float64(time.Second)))
+})
+
 // A user can lift five blocks a day, and greet or report twenty people. An opt-out ends the hub's
 // listing until the next tick, so those rows have hubs of their own.
 var strangerRows = group{needs: []*part{strangers, greetings, reports}, rows: []row{
 	// The first call of a tick has to rank everybody in the cell.
 	growing(timed(strangerList.has(`"id":"s~`))).named("one page"),
-	growing(timed(strangerList.pages("more").lists(`"id":"s~`, size.strangers))).named("all pages"),
+	growing(rested, timed(strangerList.pages("more").lists(`"id":"s~`, size.strangers))).named("all pages"),
 	flat(timed(optIn)),
 	flat(timed(message("strangers", `"type":"strangers","on":true,"for_s":7200,"pool":"`+pool+`"`).has(`"until"`))),
-	growing(timed(myGreetings.pages("next").lists(`"Hello"`, size.greetings))).named("all pages"),
+	growing(rested, timed(myGreetings.pages("next").lists(`"Hello"`, size.greetings))).named("all pages"),
 	flat(pickGreeting, timed(user("POST /v1/me/greetings/{greeting}/reply", `{"text":"{id}"}`)), myGreetings.has("{id}")),
 	flat(pickStranger, timed(user("POST /v1/strangers/{stranger}/greet", `{"text":"{id}"}`)), myGreetings.has("{id}")),
 	flat(pickStranger, timed(message("friendGreet", `"type":"friend","op":"request","stranger":"{stranger}","text":"{id}"`)), myGreetings.has("{id}")),
