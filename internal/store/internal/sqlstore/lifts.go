@@ -20,9 +20,9 @@ const IsLift = "subject > 'lift ' AND subject < 'lift!'"
 const liftShare = "CASE key WHEN 'area' THEN 1 ELSE 2 END, made / 1000, 0"
 
 // selectLiftCurbs continues selectCurbs.
-const selectLiftCurbs = `
-	UNION ALL SELECT user, other, ` + liftShare + ` FROM choice WHERE user = ?2 AND ` + IsLift + ` AND EXISTS (SELECT 1 FROM stay WHERE room = ?1 AND user = choice.other)
-	UNION ALL SELECT user, other, ` + liftShare + ` FROM choice WHERE other = ?2 AND ` + IsLift + ` AND EXISTS (SELECT 1 FROM stay WHERE room = ?1 AND user = choice.user)`
+var selectLiftCurbs = `
+	UNION ALL SELECT user, other, ` + liftShare + ` FROM choice WHERE user = ?2 AND ` + IsLift + ` AND ` + belongs("choice.other", "?1") + `
+	UNION ALL SELECT user, other, ` + liftShare + ` FROM choice WHERE other = ?2 AND ` + IsLift + ` AND ` + belongs("choice.user", "?1")
 
 // selectUnblockers continues the query of Apart: a block that is lifted lasts until the next tick.
 const selectUnblockers = "UNION SELECT user FROM choice WHERE other = ?1 AND " + IsLift + " AND key = 'block' AND made / 1000 >= ?2"

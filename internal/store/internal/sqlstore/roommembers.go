@@ -9,9 +9,9 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// belongs is true if a user belongs to the room ?2. With EXISTS, PostgreSQL may read the whole room.
-func belongs(user string) string {
-	return "(SELECT 1 FROM stay WHERE room = ?2 AND user = " + user + ") IS NOT NULL"
+// belongs is true if a user belongs to a room. With EXISTS, PostgreSQL may read the whole room.
+func belongs(user, room string) string {
+	return "(SELECT 1 FROM stay WHERE room = " + room + " AND user = " + user + ") IS NOT NULL"
 }
 
 // selectRestricting selects the members of the room ?2 who show less to one of the users in batch.
@@ -25,7 +25,7 @@ func (db *DB) selectRestricting() string {
 		UNION SELECT other FROM blocked WHERE user ` + viewers + ` AND stranger = 0
 		UNION SELECT user FROM room_position WHERE room = ?2 AND viewer <> 0 AND viewer ` + viewers + `
 		UNION SELECT giver FROM (` + db.inheritedKept().toward(viewers) + `) inherited
-		) c WHERE ` + belongs("c.member")
+		) c WHERE ` + belongs("c.member", "?2")
 }
 
 // SomeRoomMembers is RoomMembers for the given members and viewers, and for the members who show

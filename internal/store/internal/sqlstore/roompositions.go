@@ -184,7 +184,7 @@ func (db *DB) selectKeptCurbs() string {
 		UNION ALL SELECT other, user, ?3, 0, 0 FROM blocked WHERE other ` + listed + ` AND stranger = 0
 		UNION ALL SELECT user, viewer, ?3, 0, 0 FROM room_position w WHERE user ` + listed + ` AND room = ?2
 			AND rev > (SELECT rev FROM room_position WHERE user = w.user AND room = ?2 AND viewer = 0)
-		) c WHERE ` + belongs("c.friend")
+		) c WHERE ` + belongs("c.friend", "?2")
 }
 
 // RoomMembers implements store.KeptRooms.

@@ -327,7 +327,7 @@ func (db *DB) EndVisits(ctx context.Context, last uint64) error {
 // selectCurbs selects what lies between the user ?2 and the others in the room ?1. How two
 // friends shared still counts after the friendship. A block of a stranger hides the blocker
 // only: if it hid the stranger too, the blocker would learn who that is.
-const selectCurbs = `WITH shares (other, giver, taker, mode, until, then_mode) AS (
+var selectCurbs = `WITH shares (other, giver, taker, mode, until, then_mode) AS (
 		SELECT friend, user, friend, mode, until, then_mode FROM friendship WHERE user = ?2
 		UNION ALL SELECT friend, friend, user, their_mode, their_until, their_then FROM friendship WHERE user = ?2
 		UNION ALL SELECT friend, user, friend, mode, until, then_mode FROM kept WHERE user = ?2
@@ -337,7 +337,7 @@ const selectCurbs = `WITH shares (other, giver, taker, mode, until, then_mode) A
 		UNION ALL SELECT other, other, user, ?3, 0, 0 FROM blocked WHERE user = ?2 AND stranger = 0
 		UNION ALL SELECT user, other, user, ?3, 0, 0 FROM blocked WHERE other = ?2 AND stranger = 0)
 	SELECT giver, taker, mode, until, then_mode FROM shares c
-	WHERE (mode <> 0 OR until <> 0) AND EXISTS (SELECT 1 FROM stay WHERE room = ?1 AND user = c.other)`
+	WHERE (mode <> 0 OR until <> 0) AND ` + belongs("c.other", "?1")
 
 // Curbs implements store.Served.
 func (db *DB) Curbs(ctx context.Context, key model.RoomKey, user presence.UserID) ([]model.Curb, error) {
