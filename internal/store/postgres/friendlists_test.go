@@ -173,3 +173,53 @@ func TestTheLimitOfFriendsCountsPendingChangesExactly(t *testing.T) {
 		require.ErrorIs(t, err, store.ErrTooMany)
 	}
 }
+
+// Other writes wait for these rows, because so many friends need the accounts lock.
+func TestEndingManyFriendshipsNotesEachOncePerList(t *testing.T) {
+	t.Parallel()
+	const friends = 520
+	for name, end := range map[string]func(*DB, presence.UserID) error{
+		"list":    func(db *DB, _ presence.UserID) error { return errOf(db.ReplaceFriends(t.Context(), "hub", nil)) },
+		"erasure": func(db *DB, hub presence.UserID) error { return errOf(db.Erase(t.Context(), hub)) },
+	} {
+		address := pgtest.URL(t)
+		db := openChecked(t, address)
+		hub := newUser(t, db, "hub")
+		pgtest.Exec(t, address, fmt.Sprintf(`INSERT INTO "user" (public, created) SELECT 'u' || n, 1 FROM generate_series(1, %d) n;
+			INSERT INTO friendship ("user", friend, rev, mode, their_mode)
+			SELECT 1, id, 1, 0, 2 FROM "user" WHERE id > 1 UNION ALL SELECT id, 1, 1, 2, 0 FROM "user" WHERE id > 1`, friends))
+		const noted = "SELECT pg_sequence_last_value(pg_get_serial_sequence('friend_pending', 'version')::regclass)"
+		before := number(t, address, noted)
+		require.NoError(t, end(db, hub), name)
+		require.Equal(t, 2*friends, number(t, address, noted)-before, name)
+		require.Zero(t, number(t, address, "SELECT count(*) FROM friendship"), name)
+		require.Equal(t, friends, number(t, address, "SELECT count(*) FROM (SELECT mode FROM kept UNION ALL SELECT mode FROM barred) s WHERE mode = 2"), name)
+	}
+}
+
+// A long list counts the friends of new friends before it waits for the accounts lock.
+func TestALongListSkipsAUserWhoReachesTheLimitWhileItWaits(t *testing.T) {
+	t.Parallel()
+	ctx, address := t.Context(), pgtest.URL(t)
+	db := open(t, address, Options{Timeout: time.Minute})
+	hub, last := newUser(t, db, "hub"), newUser(t, db, "last")
+	newUser(t, db, "ann")
+	pgtest.Exec(t, address, fmt.Sprintf(`WITH made AS (INSERT INTO "user" (public, created) SELECT 'u' || n, 1 FROM generate_series(2, %[2]d) n RETURNING id)
+		INSERT INTO friendship ("user", friend, rev) SELECT %[1]d, id, 1 FROM made UNION ALL SELECT id, %[1]d, 1 FROM made`, hub, store.MaxFriends))
+	names := []presence.PublicID{"hub"}
+	for i := range 600 {
+		names = append(names, presence.PublicID(fmt.Sprint("u", i+2)))
+	}
+	holder := connect(t, address, "BEGIN;"+db.lockSQL(exclusive, accountsKey))
+	var r store.Replacement
+	replaced := inBackground(func() (err error) {
+		r, err = db.ReplaceFriends(ctx, "ann", names)
+		return err
+	})
+	awaitBlocked(t, db, "advisory", 1)
+	must(holder.Exec(ctx, fmt.Sprintf(`INSERT INTO friendship ("user", friend, rev) VALUES (%[1]d, %[2]d, 1), (%[2]d, %[1]d, 1);
+		UPDATE counter SET value = value + 1 WHERE name = 'rev'; COMMIT`, hub, last)))
+	require.NoError(t, <-replaced)
+	require.Equal(t, []presence.PublicID{"hub"}, r.Skipped)
+	require.Equal(t, 600, r.Added)
+}

@@ -3,7 +3,6 @@ package sqlstore
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
@@ -35,10 +34,14 @@ func (db *DB) erase(ctx context.Context, id presence.UserID, after func(context.
 	}
 	err = db.logged(ctx, w, func(ctx context.Context, tx *loggedTx) (err error) {
 		var ended []presence.UserID
-		if w.Owners != nil {
-			if ended, err = endNamedFriendships(ctx, tx, id, named); err != nil {
-				return err
-			}
+		switch {
+		case w.Owners != nil:
+			ended, err = endNamedFriendships(ctx, tx, id, named)
+		case len(named) > 0: // too many to lock, so tx has the Accounts lock
+			ended, err = endAllFriendships(ctx, tx, id)
+		}
+		if err != nil {
+			return err
 		}
 		if err := db.partForever(ctx, tx, id); err != nil {
 			return err
@@ -56,26 +59,41 @@ func (db *DB) erase(ctx context.Context, id presence.UserID, after func(context.
 
 const selectFriendIDs = "SELECT friend FROM friendship WHERE user = ? ORDER BY friend"
 
+// deleteFriendships is PostgreSQL's statement for both rows of each friendship of user ?1; see deleteTogether.
+const deleteFriendships = `WITH own AS (DELETE FROM friendship WHERE user = ?1 RETURNING friend)
+	DELETE FROM friendship WHERE friend = ?1 AND user = ANY (ARRAY(SELECT friend FROM own))`
+
 // endNamedFriendships deletes a user's friendships if they are still those that tx has locked, and
 // returns the friends if so. In either case it then takes the Accounts lock.
-func endNamedFriendships(ctx context.Context, tx *loggedTx, id presence.UserID, named []presence.UserID) (ended []presence.UserID, err error) {
-	u, err := byID(ctx, tx, id)
-	if err == nil {
-		err = readAll(ctx, tx, collect(&ended, idField, selectFriendIDs, int64(id)))
-	}
+func endNamedFriendships(ctx context.Context, tx *loggedTx, id presence.UserID, named []presence.UserID) ([]presence.UserID, error) {
+	ended, writes, err := friendshipEnds(ctx, tx, id)
 	if err != nil {
 		return nil, err
 	}
 	if !slices.Equal(ended, named) {
-		return nil, tx.flush(ctx, tx.shared.LockAccounts())
+		ended, writes = nil, nil
 	}
-	tx.later(barFriends, int64(id), former(u.Public))
-	for _, q := range erasures {
-		if strings.HasPrefix(q, "DELETE FROM friendship ") {
-			tx.later(q, int64(id))
-		}
+	return ended, tx.flush(ctx, append(writes, tx.shared.LockAccounts())...)
+}
+
+// endAllFriendships deletes a user's friendships, and returns the friends.
+func endAllFriendships(ctx context.Context, tx *loggedTx, id presence.UserID) ([]presence.UserID, error) {
+	ended, writes, err := friendshipEnds(ctx, tx, id)
+	if err != nil {
+		return nil, err
 	}
-	return ended, tx.flush(ctx, tx.shared.LockAccounts())
+	return ended, tx.flush(ctx, writes...)
+}
+
+// friendshipEnds returns the friends of a user who is being erased, and the statements that end the friendships.
+func friendshipEnds(ctx context.Context, tx Tx, id presence.UserID) (friends []presence.UserID, writes []Statement, err error) {
+	u, err := byID(ctx, tx, id)
+	if err != nil {
+		return nil, nil, err
+	}
+	writes = []Statement{{Query: barFriends, Args: []any{int64(id), former(u.Public)}}, {Query: deleteFriendships, Args: []any{int64(id)}}}
+	err = readAll(ctx, tx, collect(&friends, idField, selectFriendIDs, int64(id)))
+	return friends, writes, err
 }
 
 // EraseIdentity deletes all of a user except history and webhook state.

@@ -232,3 +232,12 @@ func (db *DB) amongFriends(all []friend) (condition, arg string) {
 func indexOf(all []friend, id presence.UserID) (int, bool) {
 	return sort.Find(len(all), func(i int) int { return cmp.Compare(id, all[i].Friend) })
 }
+
+// deleteTogether returns the statements for two deletions from a table that follow the WITH clause with.
+// Where lists are derived they are one, because each statement on friendship notes its pairs in both users' lists.
+func (db *DB) deleteTogether(with, first, second string) []string {
+	if db.dialect.FriendLists {
+		return []string{with + ", deleted AS (" + first + ") " + second}
+	}
+	return []string{with + first, with + second}
+}

@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"database/sql"
+	"slices"
 
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
@@ -21,21 +22,28 @@ func (c friendCounts) hasRoom(id presence.UserID, rev uint64) bool {
 	return counted && uint64(n)+rev-c.rev < store.MaxFriends
 }
 
-// countFriendsAhead counts the friends of those in a list who are not yet friends of user. Without derived
-// lists, that reads all of their friendships, for which the writes of other users must not wait.
+// countFriendsAhead counts the friends of those in a list who are not yet friends of user, so that the
+// writes of other users need not wait for that. With derived lists, it pays only if they may be too many to lock.
 func (db *DB) countFriendsAhead(ctx context.Context, user presence.PublicID, names []presence.PublicID) (c friendCounts, err error) {
-	if db.dialect.FriendLists || len(names) == 0 {
+	if len(names) == 0 || db.dialect.FriendLists && len(names) < maxOwners {
 		return c, nil
 	}
-	c.of = make(map[presence.UserID]int, len(names))
-	list := nameBatch(names).json()
-	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) (err error) {
+	c.of = map[presence.UserID]int{}
+	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
+		u, err := byPublic(ctx, tx, user)
+		if err != nil {
+			return err
+		}
+		current, err := db.friendsByName(ctx, tx, u.ID)
+		if err != nil {
+			return err
+		}
 		if c.rev, err = lastRev(ctx, tx); err != nil {
 			return err
 		}
-		return ScanMap(ctx, tx, c.of, db.withBatch("wanted TEXT")+"SELECT u.id, "+db.friendLoad("u.id", "0")+` FROM batch CROSS JOIN user u
-			WHERE u.public = wanted AND NOT EXISTS (SELECT 1 FROM friendship WHERE user = (SELECT id FROM user WHERE public = ?2) AND friend = u.id)`,
-			list, string(user))
+		missing := slices.DeleteFunc(slices.Clone(names), func(name presence.PublicID) bool { return current[name] != nil })
+		return ScanMap(ctx, tx, c.of, db.withBatch("wanted TEXT")+`, named (id) AS MATERIALIZED (SELECT (SELECT id FROM user WHERE public = wanted) FROM batch)
+			SELECT id, `+db.friendLoad("named.id", "0")+" FROM named WHERE id IS NOT NULL", nameBatch(missing).json())
 	})
 	return c, err
 }

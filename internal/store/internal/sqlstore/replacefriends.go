@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
@@ -27,7 +28,8 @@ func (db *DB) ReplaceFriends(ctx context.Context, user presence.PublicID, friend
 	}
 	var r replacer
 	caller := ctx
-	err = db.submit(ctx, &member{scope: ofUsers().searching(userNamed, string(user)), kind: large, do: func(ctx context.Context, tx *loggedTx) error {
+	owners := ofUsers(slices.Collect(maps.Keys(counted.of))...).searching(userNamed, string(user))
+	err = db.submit(ctx, &member{scope: owners, kind: large, do: func(ctx context.Context, tx *loggedTx) error {
 		u, err := byPublic(ctx, tx, user)
 		if err != nil {
 			return err
@@ -58,7 +60,7 @@ func (r *replacer) replace(caller context.Context, friends []presence.PublicID) 
 	if err := need(r.tx, ofUsers(r.user.ID)); err != nil {
 		return err
 	}
-	surplus, err := r.current()
+	surplus, err := r.tx.db.friendsByName(r.ctx, r.tx, r.user.ID)
 	if err != nil {
 		return err
 	}
@@ -97,6 +99,9 @@ func (r *replacer) replace(caller context.Context, friends []presence.PublicID) 
 		if err := r.tx.forgetSOSViewers(r.ctx, r.user.ID, ended); err != nil {
 			return err
 		}
+		if err := r.silenceMatches(ended); err != nil {
+			return err
+		}
 	}
 	r.tx.loadRev()
 	if err := r.tx.flush(r.ctx); err != nil {
@@ -112,12 +117,12 @@ func (r *replacer) replace(caller context.Context, friends []presence.PublicID) 
 	return nil
 }
 
-func (r *replacer) current() (map[presence.PublicID]*model.Friendship, error) {
+func (db *DB) friendsByName(ctx context.Context, q Queryer, user presence.UserID) (map[presence.PublicID]*model.Friendship, error) {
 	expression, text := joinedFriendships, ""
-	if r.tx.db.dialect.FriendLists {
+	if db.dialect.FriendLists {
 		expression = storedFriends
 	}
-	if err := r.tx.QueryRowContext(r.ctx, "SELECT "+expression, int64(r.user.ID)).Scan(&text); err != nil {
+	if err := q.QueryRowContext(ctx, "SELECT "+expression, int64(user)).Scan(&text); err != nil {
 		return nil, err
 	}
 	list, err := parseFriendships(text, func(*friend) {})
@@ -126,6 +131,19 @@ func (r *replacer) current() (map[presence.PublicID]*model.Friendship, error) {
 		all[list[i].Public] = &list[i]
 	}
 	return all, err
+}
+
+// silenceMatches starts from the user's matches, who are usually far fewer than the friends. ended is sorted.
+func (r *replacer) silenceMatches(ended idBatch) error {
+	matches, err := ScanColumn[presence.UserID](r.ctx, r.tx, selectMatches("?1"), int64(r.user.ID))
+	matches = slices.DeleteFunc(matches, func(id presence.UserID) bool {
+		_, ends := slices.BinarySearch(ended, id)
+		return !ends
+	})
+	if len(matches) > 0 {
+		r.tx.silenceMatches(r.user.ID, matches, r.now, true)
+	}
+	return err
 }
 
 // remove is pair.end for many friends.
@@ -144,12 +162,12 @@ func (r *replacer) remove(friends map[presence.PublicID]*model.Friendship, ids i
 		return
 	}
 	r.tx.endNotificationsBetween(r.user.ID, ids)
-	r.tx.silenceMatches(r.user.ID, ids, r.now, true)
 	list, listed := ids.json(), " "+r.tx.db.among("SELECT id FROM batch")
 	for _, t := range unfriended {
-		from := r.tx.db.withIDs() + "DELETE FROM " + t.name + " WHERE "
-		r.tx.later(from+t.a+" = ?2 AND "+t.b+listed, list, int64(r.user.ID))
-		r.tx.later(from+t.b+" = ?2 AND "+t.a+listed, list, int64(r.user.ID))
+		from := "DELETE FROM " + t.name + " WHERE "
+		for _, q := range r.tx.db.deleteTogether(r.tx.db.withIDs(), from+t.a+" = ?2 AND "+t.b+listed, from+t.b+" = ?2 AND "+t.a+listed) {
+			r.tx.later(q, list, int64(r.user.ID))
+		}
 	}
 }
 
@@ -197,7 +215,7 @@ func (r *replacer) add(names []presence.PublicID, candidates map[presence.Public
 	return nil
 }
 
-// plainBatch is the number of friendships in one INSERT. Until a statement ends, SQLite keeps a copy
+// plainBatch is the number of friendships in one INSERT on SQLite. Until a statement ends, it keeps a copy
 // of each page that it has changed, and each friend's row lies on another page.
 const plainBatch = 100
 
@@ -205,7 +223,11 @@ const plainBatch = 100
 func (r *replacer) insertPlain(rows batch) {
 	insert := r.tx.db.withBatch("other", "r") + "INSERT INTO friendship (user, friend, rev, since) SELECT a, b, r, " + sinceFriendship("?3") +
 		" FROM (SELECT ?2 AS a, other AS b, r FROM batch UNION ALL SELECT other, ?2, r FROM batch) sides"
-	for some := range slices.Chunk(rows, plainBatch) {
+	size := plainBatch
+	if r.tx.db.dialect.FriendLists { // each statement runs the triggers
+		size = len(rows)
+	}
+	for some := range slices.Chunk(rows, size) {
 		r.tx.later(insert, some.json(), int64(r.user.ID), int64(r.now))
 	}
 }
