@@ -33,6 +33,7 @@ func (w *world) connectBystanders(ctx context.Context) *bystanders {
 }
 
 // probe has three couples send a fix, a hide and an SOS at once. A hide and an SOS count until they are also confirmed.
+// Their ends count too, because a stall can begin during one.
 func (b *bystanders) probe() (took delays, err error) {
 	ctx, cancel := context.WithTimeout(b.world.life, b.world.timeout)
 	defer cancel()
@@ -53,10 +54,10 @@ func (b *bystanders) probe() (took delays, err error) {
 				took[kind] = await(`"near":[{`, func() { sender.send(ctx, `"type":"fix",`+b.world.nextFix(bystander(first))) })
 			case 1:
 				took[kind] = await(`"gone":[{`, asking(`"type":"share","mode":"none"`))
-				await(`"near":[{`, asking(`"type":"share","mode":"exact"`))
+				took[kind] = max(took[kind], await(`"near":[{`, asking(`"type":"share","mode":"exact"`)))
 			case 2:
 				took[kind] = await(`"on":true`, asking(`"type":"sos","on":true`))
-				await(`"on":false`, asking(`"type":"sos","on":false`))
+				took[kind] = max(took[kind], await(`"on":false`, asking(`"type":"sos","on":false`)))
 			}
 		})
 	})
