@@ -35,8 +35,7 @@ func BenchmarkCrowd(b *testing.B) {
 			c.walk(10 * time.Second)
 			for _, width := range []int64{390, 1280} {
 				b.Run(fmt.Sprintf("width=%d", width), func(b *testing.B) {
-					tb := openBrowser(b, c.url).signIn(c.url, "alice", chromedp.EmulateViewport(width, 844), motion("no-preference"))
-					tb.is("alice")
+					tb := c.signIn(b, chromedp.EmulateViewport(width, 844), motion("no-preference"))
 					for b.Loop() {
 						reportTasks(b, tb.trace(func() { tb.useCrowd(friends) }))
 					}
@@ -82,6 +81,8 @@ func (tb *tab) useCrowd(friends int) {
 	eval[bool](tb, `new Promise((done) => requestAnimationFrame(() => setTimeout(done, 0, true)))`)
 	act("move", func() { tb.run(chromedp.Sleep(time.Second)) })
 	act("select", func() { tb.click("#near .row-head") })
+	act("introduce", func() { tb.button("Introduce to a friend"); tb.click("#introduce label input") })
+	act("", func() { tb.click("#introduce > .buttons button") })
 	act("type", func() { tb.fill("#tab-panel input:not([type])", "friend") })
 	act("next", func() { eval[bool](tb, `(`+next+`.click(), true)`) })
 	mark("")
@@ -90,9 +91,16 @@ func (tb *tab) useCrowd(friends int) {
 	mark("")
 	slow(*slowdown)
 	act("end", func() { eval[bool](tb, `(document.querySelector("#near").lastElementChild.scrollIntoView(), true)`) })
+	act("invite", func() { tb.fill("#invite-name", "Zoe"); tb.click(".ticks label input") })
 	act("room", func() { tb.click("#tab-rooms"); tb.has("#room-name .count", fmt.Sprint(friends/2)) })
 	act("chat", func() { tb.click("#room-chat"); tb.has("#room-said", "north gate") })
 	act("list", func() { tb.click("#tab-people") })
+	act("offer", func() {
+		for _, button := range []string{"#tab-places", "#places button", "#offer label input"} {
+			tb.click(button)
+		}
+	})
+	act("", func() { tb.button("Not now") })
 	act("track", func() {
 		for _, button := range []string{"#tab-me", "#open-track", `[aria-label="Previous day"]`} {
 			tb.click(button)

@@ -26,7 +26,7 @@ func crowdName(i int) string { return fmt.Sprintf("friend%04d", i) }
 func serveFair(t testing.TB, friends, inRoom int) *fair {
 	t.Helper()
 	// The grace keeps people in the room after their sockets close.
-	c := &fair{node: serve(t, "presence.offline_grace=5m", "gateway.ip_connects_per_s=0"), places: make([]fix, friends)}
+	c := &fair{node: serve(t, "presence.offline_grace=5m", "gateway.ip_connects_per_s=0", "auth.member_invites=true"), places: make([]fix, friends)}
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range c.places {
 		angle, far := 2*math.Pi*random.Float64(), 900*math.Sqrt(random.Float64())
@@ -44,7 +44,17 @@ func serveFair(t testing.TB, friends, inRoom int) *fair {
 	})
 	c.report("alice", fix{Lat: homeLat, Lng: homeLng, Seq: 1})
 	c.ask("alice", `"op":"join"`)
+	c.as("alice", http.MethodPut, "/v1/me/places/gate", map[string]any{"name": "Gate", "lat": homeLat, "lng": homeLng, "radius_m": 60})
 	return c
+}
+
+// signIn opens alice's page with a browser key, without which she cannot invite.
+func (c *fair) signIn(t testing.TB, actions ...step) *tab {
+	t.Helper()
+	tb := openBrowser(t, c.url).open(c.invite("alice"), actions...)
+	tb.click("#sign-in")
+	tb.is("alice")
+	return tb
 }
 
 // ask makes a request about the room, and waits until it is granted.
@@ -114,5 +124,58 @@ func TestCrowd_ListsShowOnePageAndReachEverybody(t *testing.T) {
 		tb.has(pager, "1–1 of 1")
 		require.Equal(t, first[7:8], eval[[]string](tb, users))
 		tb.review("crowd-search-" + list.tab)
+	}
+}
+
+func TestCrowd_CheckboxesShowOnePageAndKeepTheirTicks(t *testing.T) {
+	c := serveFair(t, 60, 2)
+	tb := c.signIn(t, phone)
+	// choose ticks two friends of the second page: one there, and one through a search.
+	choose := func(name, within string) (chosen []string) {
+		users := `[...document.querySelectorAll(` + quote(within+" label input") + `)].map((e) => e.value)`
+		tb.has(within+" label", "")
+		require.Len(t, eval[[]string](tb, users), 50)
+		tb.click(within + " .pager button:last-child")
+		tb.has(within+" .pager", "51–")
+		second := eval[[]string](tb, users)
+		chosen = second[len(second)-2:]
+		tb.click(fmt.Sprintf(`%s [value=%q]`, within, chosen[0]))
+		tb.submit(within+" .search input", chosen[1]) // Enter must not submit the invite
+		tb.has(within+" .pager", "1–1 of 1")
+		tb.click(within + " label input")
+		tb.has(within+" .ticked", chosen[0]+", "+chosen[1])
+		tb.review("crowd-ticks-" + name)
+		return chosen
+	}
+
+	tb.has("#invite-name", "")
+	tb.fill("#invite-name", "Zoe")
+	introduced := choose("invite", "form .ticks")
+	tb.click("#invite-name + button")
+	zoe := openBrowser(t, c.url).open(tb.link("#invite"))
+	for _, user := range introduced {
+		zoe.has(".ticks", user)
+	}
+	tb.click("#invite .primary")
+
+	tb.click("#near .row-head")
+	tb.button("Introduce to a friend")
+	friend := eval[string](tb, `document.querySelector(".row.open").dataset.user`)
+	tb.fill("#introduce .search input", "friend") // without Zoe
+	introduced = choose("introduce", "#introduce")
+	tb.click("#introduce .primary")
+	tb.lacks("#introduce")
+	for _, user := range introduced {
+		require.Contains(t, string(c.as(friend, http.MethodGet, "/v1/me/introductions", nil)), user)
+	}
+
+	tb.click("#tab-places")
+	tb.click("#places button")
+	tb.fill("#offer .search input", "friend")
+	offered := choose("offer", "#offer")
+	tb.click("#offer .primary")
+	tb.lacks("#offer")
+	for _, user := range offered {
+		require.Contains(t, string(c.as(user, http.MethodGet, "/v1/me/places", nil)), "Gate")
 	}
 }

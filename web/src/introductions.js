@@ -3,8 +3,9 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { config } from "./config.js";
 import { useRequest } from "./controls.js";
 import { html } from "./html.js";
+import { Ticks } from "./ticks.js";
 
-/** @import { FieldEvent, Live } from "./types.js" */
+/** @import { Live } from "./types.js" */
 /** @typedef {{user: string, name?: string}} Person */
 
 /** The server's limit for an invite, and for the open introductions from one friend. */
@@ -26,17 +27,8 @@ export function useTicks(people, ticked, legend) {
   const chosen = people.map(({ user }) => user).filter((user) => choices.get(user) ?? ticked);
   /** @param {string} user @param {boolean} on */
   const tick = (user, on) => setChoices(new Map(choices).set(user, on));
-  return [chosen, people.length > 0 && html`<${Ticks} people=${people} chosen=${new Set(chosen)} legend=${legend} onTick=${tick} />`];
-}
-
-/**
- * A component, so that a form pays for thousands of checkboxes only while it shows them.
- * @param {{people: Person[], chosen: Set<string>, legend: string, onTick: (user: string, on: boolean) => void}} props
- */
-function Ticks({ people, chosen, legend, onTick }) {
-  return html`<fieldset class="alerts ticks"><legend>${legend}</legend>${people.map(({ user, name }) => html`<label key=${user}>
-    <input type="checkbox" value=${user} checked=${chosen.has(user)} disabled=${chosen.size >= most && !chosen.has(user)}
-      onChange=${(/** @type {FieldEvent} */ e) => onTick(user, e.currentTarget.checked)} /><bdi>${name || user}</bdi></label>`)}</fieldset>`;
+  return [chosen, people.length > 0 && html`<fieldset class="alerts ticks"><legend>${legend}</legend>
+    <${Ticks} label=${legend} people=${people} chosen=${new Set(chosen)} limit=${most} onTick=${tick} /></fieldset>`];
 }
 
 /** Loads the friend requests that the user is offered. @param {Live} live */

@@ -4,9 +4,11 @@ import { APIError } from "./api.js";
 import { useRequest } from "./controls.js";
 import { metres } from "./geo.js";
 import { html } from "./html.js";
+import { friendsOf } from "./introductions.js";
+import { Ticks } from "./ticks.js";
 
 /** @import { Offer, Place } from "../../sdk/js/kith.js" */
-/** @import { FieldEvent, Live } from "./types.js" */
+/** @import { Live } from "./types.js" */
 
 /** With more friends than this, none is selected at first: they are not one family. */
 const family = 8;
@@ -62,8 +64,8 @@ export function Offers({ live, offers, onChange, onShow }) {
 
 /** @param {{live: Live, place: Place, onClose: () => void}} props */
 export function OfferDialog({ live, place, onClose }) {
-  const friends = [...(live.mine.friends?.keys() ?? [])];
-  const [chosen, setChosen] = useState(friends.length <= family ? friends : []);
+  const friends = friendsOf(live);
+  const [chosen, setChosen] = useState(friends.length <= family ? friends.map(({ user }) => user) : []);
   const { busy, error, run } = useRequest();
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   useLayoutEffect(() => dialog.current?.showModal(), []);
@@ -73,13 +75,12 @@ export function OfferDialog({ live, place, onClose }) {
     live.emit("say", on ? `${place.name} was offered to ${chosen.map((user) => live.nameOf(user)).join(", ")}.` : `The offer of ${place.name} was withdrawn.`);
     dialog.current?.close();
   });
-  /** @param {string} user @param {FieldEvent} event */
-  const toggle = (user, { currentTarget }) => setChosen(currentTarget.checked ? [...chosen, user] : chosen.filter((other) => other !== user));
+  /** @param {string} user @param {boolean} on */
+  const tick = (user, on) => setChosen(on ? [...chosen, user] : chosen.filter((other) => other !== user));
   const idle = busy || chosen.length === 0;
   return html`<dialog ref=${dialog} id="offer" class="alerts" aria-label=${`Offer ${place.name}`} onClose=${onClose}>
     <p><b>Offer “${place.name}” to friends?</b> Kith tells you of a friend’s arrival only if they have the place too. They will see where it is.</p>
-    <fieldset><legend class="hidden">Friends</legend>${friends.map((user) => html`<label key=${user}>
-      <input type="checkbox" checked=${chosen.includes(user)} onChange=${(/** @type {FieldEvent} */ e) => toggle(user, e)} />${live.nameOf(user)}</label>`)}</fieldset>
+    <fieldset class="ticks"><legend class="hidden">Friends</legend><${Ticks} label="Friends" people=${friends} chosen=${new Set(chosen)} onTick=${tick} /></fieldset>
     <p class="wrong" role="alert">${error}</p>
     <div class="buttons"><button class="primary" disabled=${idle} onClick=${() => send(true)}>Offer</button>
       <button onClick=${() => dialog.current?.close()}>Not now</button>

@@ -27,10 +27,10 @@ export function pageOf(people, nameOf, { query, page, selected }) {
 /**
  * A list that has a search field and page buttons if it exceeds a page.
  * @template {{user: string}} T
- * @param {{id: string, label: string, people: T[], nameOf: (person: T) => string, selected: string, children: (person: T) => unknown}} props
+ * @param {{id?: string, label: string, people: T[], nameOf: (person: T) => string, selected?: string, children: (person: T) => unknown}} props
  *   children makes a row
  */
-export function Paged({ id, label, people, nameOf, selected, children }) {
+export function Paged({ id, label, people, nameOf, selected = "", children }) {
   const [query, setQuery] = useState("");
   const [page, setPage] = useState(0);
   const list = useRef(/** @type {HTMLElement | null} */ (null));
@@ -45,14 +45,16 @@ export function Paged({ id, label, people, nameOf, selected, children }) {
   const turn = (to) => {
     setPage(to);
     list.current?.focus({ preventScroll: true });
+    list.current?.scrollTo(0, 0);
     list.current?.scrollIntoView({ block: "start" });
   };
   // The total changes as people come and go, so only the result of a search is announced.
+  // The field belongs to no form, or Enter would submit one around the list.
   return html`
-    ${long && html`<div class="inline inset search"><input aria-label=${`Search by name: ${label}`} placeholder="Search by name" autocomplete="off" enterkeyhint="search" value=${query} onInput=${search} /></div>`}
+    ${long && html`<div class="inline inset search"><input form="" aria-label=${`Search by name: ${label}`} placeholder="Search by name" autocomplete="off" enterkeyhint="search" value=${query} onInput=${search} /></div>`}
     <ul class="rows" id=${id} ref=${list} aria-label=${label} tabindex=${long ? -1 : undefined}>${rows.map(children)}</ul>
     ${long && html`<div class="buttons pager" role="group" aria-label=${`Pages: ${label}`}>
-      ${last > 0 && html`<button class="plain" disabled=${at === 0} onClick=${() => turn(at - 1)}>Previous</button>`}
+      ${last > 0 && html`<button type="button" class="plain" disabled=${at === 0} onClick=${() => turn(at - 1)}>Previous</button>`}
       <span class="sub" aria-live=${query ? "polite" : "off"}>${range}</span>
-      ${last > 0 && html`<button class="plain" disabled=${at === last} onClick=${() => turn(at + 1)}>Next</button>`}</div>`}`;
+      ${last > 0 && html`<button type="button" class="plain" disabled=${at === last} onClick=${() => turn(at + 1)}>Next</button>`}</div>`}`;
 }
