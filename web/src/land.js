@@ -32,6 +32,8 @@ function project(ring) {
   return { points, box };
 }
 
+const nextTask = () => new Promise((resume) => setTimeout(resume));
+
 export class Land {
   constructor(onLoad) {
     this.polygons = null;
@@ -42,11 +44,15 @@ export class Land {
   load() {
     this.loading ??= fetch(outlines)
       .then((answer) => (answer.ok ? answer.json() : Promise.reject(new Error(answer.statusText))))
-      .then((atlas) => {
+      .then(async (atlas) => {
+        // Together, these steps would freeze a phone.
+        await nextTask();
         const { features } = feature(atlas, atlas.objects.countries);
+        await nextTask();
         this.polygons = features
           .flatMap(({ geometry: g }) => (g.type === "Polygon" ? [g.coordinates] : g.type === "MultiPolygon" ? g.coordinates : []))
           .map((rings) => rings.map(project));
+        await nextTask();
         this.onLoad();
       })
       .catch(() => {
@@ -98,5 +104,6 @@ function trace(ctx, points, world, left, top) {
     px = x;
     py = y;
   }
-  ctx.closePath();
+  // In Chromium, each closePath takes time in proportion to the whole path.
+  ctx.lineTo((points[0] - left) * world, (points[1] - top) * world);
 }
