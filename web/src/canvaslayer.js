@@ -5,6 +5,8 @@ import { worldAt } from "./streets.js";
 
 const sharpest = 2; // device pixels per CSS pixel; more costs and nobody sees it
 
+const viewOf = (map) => [map.getZoom(), map.getPixelOrigin(), map._getMapPanePos(), map.getSize()].join();
+
 export const CanvasLayer = L.Layer.extend({
   /** paint(ctx, map, size) draws in CSS pixels from the top left of the map. */
   initialize(paint, options) {
@@ -17,15 +19,22 @@ export const CanvasLayer = L.Layer.extend({
     this.canvas.setAttribute("aria-hidden", "true");
     this.ctx = this.canvas.getContext("2d", { alpha: true });
     this.getPane().append(this.canvas);
-    map.on("move resize viewreset zoomend moveend", this.redraw, this);
+    map.on("resize", this.redraw, this);
+    map.on("move viewreset zoomend moveend", this.onMove, this);
     map.on("zoomanim", this.onZoomAnim, this);
     this.redraw();
   },
 
   onRemove(map) {
-    map.off("move resize viewreset zoomend moveend", this.redraw, this);
+    map.off("resize", this.redraw, this);
+    map.off("move viewreset zoomend moveend", this.onMove, this);
     map.off("zoomanim", this.onZoomAnim, this);
     this.canvas.remove();
+  },
+
+  // Leaflet announces one change of the view with up to four events.
+  onMove() {
+    if (viewOf(this._map) !== this.painted) this.redraw();
   },
 
   // While Leaflet animates a zoom, the canvas is scaled with the map; what was
@@ -43,6 +52,7 @@ export const CanvasLayer = L.Layer.extend({
 
   redraw() {
     if (this.zooming || !this._map) return;
+    this.painted = viewOf(this._map);
     const size = this._map.getSize();
     const scale = Math.min(sharpest, window.devicePixelRatio || 1);
     const [w, h] = [Math.round(size.x * scale), Math.round(size.y * scale)];

@@ -20,6 +20,10 @@ const moves = 0.5;
 /** The dots of a crowd are moved apart from this zoom on, and only up to this many: the cost is cubic at worst. */
 const streetZoom = 16;
 const mostSpread = 150;
+/** After a slower frame of a crowd, painting rests for a multiple of its time, ms. Otherwise a slow device falls behind the server. */
+const slowFrameMs = 8;
+const restFactor = 4;
+const longestRestMs = 300;
 
 export class People {
   /** onArea(item): an area replaces an exact position, or is the first position of the selected person. */
@@ -33,6 +37,8 @@ export class People {
     this.taken = []; // the boxes of its pins and names
     this.redraw = redraw;
     this.frame = 0;
+    this.rest = 0; // the timer of a rest between frames
+    this.due = false; // another frame is wanted
     this.widths = new Map();
     this.offs = ["view", "far"].map((event) => live.on(event, (change) => this.onView(change)));
     for (const item of live.located) this.glide.put(item, performance.now());
@@ -70,18 +76,31 @@ export class People {
 
   /** Paints until nothing moves any more. */
   wake() {
-    if (this.frame) return;
-    const tick = () => {
-      this.frame = 0;
-      this.redraw();
-      if (this.glide.moving(performance.now())) this.frame = requestAnimationFrame(tick);
-    };
-    this.frame = requestAnimationFrame(tick);
+    this.due = true;
+    if (!this.rest) this.frame ||= requestAnimationFrame(() => this.tick());
+  }
+
+  tick() {
+    const start = performance.now();
+    this.frame = 0;
+    this.due = false;
+    this.redraw();
+    const took = performance.now() - start;
+    const isSlow = this.crowded && took > slowFrameMs;
+    // The timer also waits its turn behind the messages that have piled up.
+    if (isSlow) this.rest = setTimeout(() => this.endRest(), Math.min(longestRestMs, restFactor * took));
+    if (this.glide.moving(performance.now())) this.wake();
+  }
+
+  endRest() {
+    this.rest = 0;
+    if (this.due) this.wake();
   }
 
   shut() {
     for (const off of this.offs) off();
     cancelAnimationFrame(this.frame);
+    clearTimeout(this.rest);
   }
 
   /** The friend whose pin is at a point of the map, or "". */
