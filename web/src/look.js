@@ -23,6 +23,7 @@ const graphemes = new Intl.Segmenter();
 
 /** The first letter of a name as people see it: an emoji of several signs is one. */
 function letterOf(name) {
+  if (/^[ -~]{2}/.test(name)) return name[0].toLocaleUpperCase(); // the segmenter is slow, and these never combine
   const [first] = graphemes.segment(name);
   return (first?.segment ?? "").toLocaleUpperCase();
 }

@@ -325,7 +325,11 @@ function App({ offered, first, door }) {
     return off;
   }, [town]);
   useEffect(() => {
-    const entitle = () => (document.title = titleOf(town?.live));
+    let shown = "";
+    const entitle = () => {
+      const title = titleOf(town?.live);
+      if (title !== shown) document.title = shown = title;
+    };
     entitle();
     return town?.live.on("change", entitle);
   }, [town]);

@@ -119,6 +119,10 @@ export class KithMap {
     const el = this.marker.getElement();
     if (!el) return;
     const { byHand, stale } = this.pin;
+    // Each move of each friend leads here.
+    const dress = [el, byHand, stale, this.live.self];
+    if (dress.every((part, i) => part === this.dress?.[i])) return;
+    this.dress = dress;
     this.marker.dragging[byHand ? "enable" : "disable"]();
     el.tabIndex = byHand ? 0 : -1;
     el.setAttribute("role", byHand ? "button" : "img");
@@ -233,7 +237,7 @@ export class KithMap {
 
   /** Brings places into view, and returns their bounds. */
   fitAll(places) {
-    const bounds = L.latLngBounds(places.flatMap(extentOf).map(({ lat, lng }) => [lat, nearestCopy(lng, places[0].lng)]));
+    const bounds = boundsOf(places);
     const middle = this.map.project(bounds.getNorthWest(), 0).add(this.map.project(bounds.getSouthEast(), 0)).divideBy(2);
     this.lookAt(this.map.unproject(middle, 0), this.fit(bounds), false);
     return bounds;
@@ -302,4 +306,19 @@ export class KithMap {
     this.base.shut();
     this.map.remove();
   }
+}
+
+/** Leaflet's own way makes several objects per place, and a day's track has thousands. */
+function boundsOf(places) {
+  let [south, west, north, east] = [Infinity, Infinity, -Infinity, -Infinity];
+  for (const place of places) {
+    for (const corner of extentOf(place)) {
+      const lng = nearestCopy(corner.lng, places[0].lng);
+      south = Math.min(south, corner.lat);
+      north = Math.max(north, corner.lat);
+      west = Math.min(west, lng);
+      east = Math.max(east, lng);
+    }
+  }
+  return L.latLngBounds([south, west], [north, east]);
 }

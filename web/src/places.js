@@ -49,8 +49,8 @@ export class Places {
 
   /** @param {string} user */
   #read(user) {
-    clearTimeout(this.#handovers.get(user));
-    this.#handovers.delete(user);
+    const handover = this.#handovers.get(user);
+    if (this.#handovers.delete(user)) clearTimeout(handover);
     const place = this.#listed(user);
     if (place) this.all.set(user, place);
     else this.all.delete(user);
