@@ -31,7 +31,7 @@ func BenchmarkCrowd(b *testing.B) {
 			c := serveFair(b, friends, friends/2)
 			fixes := 8640 * friends / 2000 // a node accepts 10,000 at once
 			c.storeYesterday(fixes)
-			each(100, func(i int) { c.ask(crowdName(i%99), `"op":"send","text":"We are at the north gate."`) })
+			each(99, func(i int) { c.ask(crowdName(i), `"op":"send","text":"We are at the north gate."`) })
 			c.walk(10 * time.Second)
 			for _, width := range []int64{390, 1280} {
 				b.Run(fmt.Sprintf("width=%d", width), func(b *testing.B) {
