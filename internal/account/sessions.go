@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,14 +16,19 @@ import (
 )
 
 // Sessions gives out session numbers. A number is the time at which the session begins,
-// or one more than the last number if the clock was set back. So a later session always
-// has the greater number. To keep that true after a restart, the store keeps an upper
-// bound of all numbers, which is written ahead of them while sessions keep beginning.
+// unless the numbers are ahead of the clock. So a later session always has the greater
+// number. To keep that true after a restart, the store keeps an upper bound of all
+// numbers, which is written ahead of them while sessions keep beginning.
+//
+// Numbers that are ahead advance at half the speed of time, so the clock catches up. They must
+// advance: a session counts its versions up from its number, and the user's next one must exceed those.
 type Sessions struct {
 	store store.Counters
 	now   func() time.Time
 	log   *slog.Logger
 
+	mu    sync.Mutex // held while last changes
+	given time.Time  // when last was given out, by the monotonic clock; zero = never
 	last  atomic.Uint64
 	bound atomic.Uint64 // the stored bound
 	short job.Signal    // a number is above the bound, after an idle period or a leap of the clock
@@ -55,17 +61,18 @@ func (s *Sessions) Close() { s.stop() }
 // Next returns the number of a session that begins now. It never waits for the store: if
 // the number is above the bound, the bound is raised right after.
 func (s *Sessions) Next(now time.Time) model.Session {
-	for {
-		last := s.last.Load()
-		n := max(uint64(max(now.UnixMicro(), 0)), last+1)
-		if !s.last.CompareAndSwap(last, n) {
-			continue
-		}
-		if n > s.bound.Load() {
-			s.short.Notify()
-		}
-		return model.Session(n)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var step int64
+	if !s.given.IsZero() {
+		step = time.Since(s.given).Microseconds() / 2
 	}
+	s.given = time.Now()
+	n := max(uint64(max(now.UnixMicro(), 0)), s.last.Load()+uint64(max(step, 1)))
+	if s.last.Store(n); n > s.bound.Load() {
+		s.short.Notify()
+	}
+	return model.Session(n)
 }
 
 // Raise makes all further numbers greater than session. It ignores a session from too far
@@ -74,9 +81,9 @@ func (s *Sessions) Raise(session model.Session) {
 	if !session.Believable(s.now()) {
 		return
 	}
-	n := uint64(session)
-	for last := s.last.Load(); last < n && !s.last.CompareAndSwap(last, n); last = s.last.Load() {
-	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.last.Store(max(s.last.Load(), uint64(session)))
 }
 
 // reserve sets the bound ahead.

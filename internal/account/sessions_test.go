@@ -16,13 +16,15 @@ import (
 )
 
 func TestSessions_RiseWhateverTheClockDoes(t *testing.T) {
-	var s Sessions
-	at := time.UnixMicro(1_000_000)
-	require.EqualValues(t, 1_000_000, s.Next(at))
-	require.EqualValues(t, 1_000_001, s.Next(at))
-	require.EqualValues(t, 1_000_002, s.Next(at.Add(-time.Hour)), "set back")
-	require.EqualValues(t, 2_000_000, s.Next(at.Add(time.Second)))
-	require.EqualValues(t, 2_000_001, s.Next(time.UnixMicro(-5)))
+	synctest.Test(t, func(t *testing.T) {
+		var s Sessions
+		at := time.UnixMicro(1_000_000)
+		require.EqualValues(t, 1_000_000, s.Next(at))
+		require.EqualValues(t, 1_000_001, s.Next(at))
+		require.EqualValues(t, 1_000_002, s.Next(at.Add(-time.Hour)), "set back")
+		require.EqualValues(t, 2_000_000, s.Next(at.Add(time.Second)))
+		require.EqualValues(t, 2_000_001, s.Next(time.UnixMicro(-5)))
+	})
 }
 
 // kept is the counter of sessions as a store keeps it.
@@ -108,14 +110,28 @@ func TestSessions_GoOnWithoutTheStore(t *testing.T) {
 }
 
 func TestSessions_Raise(t *testing.T) {
-	now := time.UnixMicro(5_000_000)
-	s := &Sessions{now: func() time.Time { return now }}
-	s.Raise(9_000_000)
-	require.EqualValues(t, 9_000_001, s.Next(now))
-	s.Raise(4)
-	require.EqualValues(t, 9_000_002, s.Next(now))
-	s.Raise(model.Session(now.Add(model.MostAhead).UnixMicro()) + 1)
-	require.EqualValues(t, 9_000_003, s.Next(now), "no clock is that far off")
+	synctest.Test(t, func(t *testing.T) {
+		now := time.UnixMicro(5_000_000)
+		s := &Sessions{now: func() time.Time { return now }}
+		s.Raise(9_000_000)
+		require.EqualValues(t, 9_000_001, s.Next(now))
+		s.Raise(4)
+		require.EqualValues(t, 9_000_002, s.Next(now))
+		s.Raise(model.Session(now.Add(model.MostAhead).UnixMicro()) + 1)
+		require.EqualValues(t, 9_000_003, s.Next(now), "no clock is that far off")
+	})
 }
 
 // TestNode_WithRedis opens a whole node, and looks at what it leaves.
+
+func TestSessions_AheadOfTheClockLeaveRoomForVersions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &Sessions{now: time.Now}
+		s.Raise(model.Session(time.Now().Add(time.Minute).UnixMicro()))
+		first := s.Next(time.Now())
+		time.Sleep(2 * time.Second)
+		require.Equal(t, first+1_000_000, s.Next(time.Now()))
+		time.Sleep(2 * time.Minute)
+		require.EqualValues(t, time.Now().UnixMicro(), s.Next(time.Now()), "the clock has caught up")
+	})
+}
