@@ -31,7 +31,7 @@ var portErrors = []struct {
 	{ports.ErrRoomKind, wire.BadField, "kind", "This node has no such kind; register it in node.Options.Kinds with the scope node.Room, or omit kind."},
 	{ports.ErrNoSeat, wire.TooMany, "", "The room is full."},
 	{ports.ErrRoomFull, wire.TooMany, "", "The room has reached its limit of 20 pins or 100 invites."},
-	{ports.ErrInvite, wire.Unauthorized, "invite", "The invite has expired, is used up or is for another room; ask for a new one."},
+	{ports.ErrInvite, wire.Unauthorized, "invite", "The invite has expired, is used up or revoked, or is for another room; ask for a new one."},
 	{ports.ErrNoInvite, wire.Forbidden, "", "You need an invite to join this room; ask a member for one."},
 	{ports.ErrPast, wire.BadTime, "until", "until is in the past."},
 	{ports.ErrTooLate, wire.BadTime, "until", "until is more than 30 days ahead."},
