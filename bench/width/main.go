@@ -44,7 +44,7 @@ func command() {
 	databases := flag.String("databases", "SQLite,PostgreSQL", "databases to run on")
 	small := flag.Int("size", 500, "size of the small world, a multiple of 50 up to 500; the large one has ten times this")
 	flag.Uint64Var(&o.seed, "seed", 1, "seed of the positions and friendships")
-	flag.IntVar(&o.calls, "calls", 6, "calls of a cheap row, including the first")
+	flag.IntVar(&o.calls, "calls", 4, "calls of a cheap row, including the first")
 	flag.DurationVar(&o.timeout, "timeout", 30*time.Second, "a step that takes longer fails")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
