@@ -70,10 +70,14 @@ func (s *Set) Receive(c *Context, b *model.Batch, overHTTP bool, r *Receipt) {
 		d.Mark(closed, false)
 	}
 	at := s.sightedAt(c, i)
+	sighted := at != geo.Point{}
 	if n := len(b.Fixes); s.more != nil && n > 0 && b.Fixes[n-1].At == at {
-		s.more.histories[i].recalled = false
+		// A fix from history shows nobody. Its repetition must, as it does when it precedes the record.
+		h := &s.more.histories[i]
+		showsUser := h.recalled && c.Position == nil && b.Rests == 0
+		sighted, h.recalled = sighted && !showsUser, false
 	}
-	if report.fix = d.newest(c.Now, b, at != geo.Point{}, r); report.fix == nil {
+	if report.fix = d.newest(c.Now, b, sighted, r); report.fix == nil {
 		if n := len(b.Fixes); report.rests == 0 || n > 0 && !vouchesFor(&b.Fixes[n-1], at) {
 			return
 		}
