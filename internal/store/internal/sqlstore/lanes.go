@@ -18,7 +18,6 @@ type kind int
 const (
 	commands     kind = iota // of clients
 	observations             // apart, so that their backlog or failure does not affect a block
-	joins                    // apart, because a crowd makes them at once and each takes some twenty round trips
 	large                    // one per transaction
 	kinds
 )
@@ -36,8 +35,6 @@ const (
 const (
 	// maxGroup bounds the changes of one transaction. PostgreSQL slows down beyond 64 savepoints.
 	maxGroup = 48
-	// joinWeight is how many times shorter a transaction of joins should be than others.
-	joinWeight = 4
 	// maxWidenings is how often a change may ask for more owners before it gets the Accounts lock.
 	maxWidenings = 3
 	// fanOut is how many changes one call submits at once, so that they share their turns.
@@ -256,11 +253,7 @@ func (l *lane) adapt(tx *loggedTx, members int) {
 	if tx.reserved == 0 {
 		return
 	}
-	effort := tx.shared.Effort()
-	if l.kind == joins {
-		effort *= joinWeight
-	}
-	if effort > 0 {
+	if effort := tx.shared.Effort(); effort > 0 {
 		l.limit = int(max(1, min(float64(members)/effort, maxGroup)))
 	}
 }

@@ -117,18 +117,3 @@ func TestLanes_AFailedChangeLeavesNoWrites(t *testing.T) {
 		}
 	})
 }
-
-func TestLanes_JoinsDoNotShareTheTransactionsOfHides(t *testing.T) {
-	onBoth(t, func(t *testing.T, c *cleanup) {
-		ann, _ := c.hiding("ann")
-		bob, _ := c.hiding("bob")
-		_, _, err := c.db.CreateRoom(t.Context(), store.NewRoom{ID: "r", Owner: ann, Open: true, Capacity: 9, Until: 1000}, 1)
-		require.NoError(t, err)
-		_, release := c.db.(interface{ HoldCommands() (func() int, func()) }).HoldCommands()
-		defer release()
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		_, _, err = c.db.Join(ctx, "r", bob, nil, 1)
-		require.NoError(t, err)
-	})
-}

@@ -43,16 +43,11 @@ const (
 // that room to s, unless where is byKey. A change of who belongs to the room, or of who hides in
 // it, must lock those users too.
 func (db *DB) inRoom(ctx context.Context, s scope, where string, arg any, now presence.Millis, do func(r *roomTx) error) error {
-	return db.submit(ctx, roomChange(ctx, s, where, arg, now, do))
-}
-
-// roomChange returns the member of inRoom.
-func roomChange(ctx context.Context, s scope, where string, arg any, now presence.Millis, do func(r *roomTx) error) *member {
 	tenure := fence.TenureOf(ctx)
 	if where != byKey {
 		s = s.searching("SELECT 0, id FROM room WHERE "+where, arg)
 	}
-	return newMember(s, func(ctx context.Context, tx Tx) error {
+	return db.change(ctx, s, func(ctx context.Context, tx Tx) error {
 		r := roomTx{ctx: ctx, tx: tx}
 		if err := r.lock(where, arg, now); err != nil {
 			return err

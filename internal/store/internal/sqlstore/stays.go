@@ -72,7 +72,7 @@ func (db *DB) Join(ctx context.Context, id presence.RoomID, user presence.UserID
 		where, arg, missing = invitedTo, invite[:], store.ErrInvite
 	}
 	c := choice{caller: ctx, user: user, topic: stayTopic}
-	m := roomChange(ctx, ofUsers(user), where, arg, now, func(r *roomTx) error {
+	err = db.inRoom(c.context(), ofUsers(user), where, arg, now, func(r *roomTx) error {
 		was, err := r.stay(user)
 		switch outside, unasked := errors.Is(err, store.ErrNotFound), consent.Missing(ctx); {
 		case outside && unasked: // the user has left, or the room is a new one with the same id
@@ -100,8 +100,7 @@ func (db *DB) Join(ctx context.Context, id presence.RoomID, user presence.UserID
 		room = r.room
 		return err
 	})
-	m.kind = joins
-	if err = db.submit(c.context(), m); errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, store.ErrNotFound) {
 		err = missing
 	}
 	return room, s, err
