@@ -461,7 +461,7 @@ export class KithClient extends Commands {
     this.#reporter.begin(message);
     this.#view.begin();
     // Somebody else's memory: until there is a fix it says nothing of who is near.
-    if (session !== this.#session && this.pending === 0 && this.#view.size > 0) this.#view.clear();
+    if (session !== this.#session && !this.#reporter.locates && this.#view.size > 0) this.#view.clear();
     this.#session = session;
     this.#strangers.forget();
     this.#setState({ state: "open" });

@@ -41,6 +41,7 @@ export class Reporter {
   #maxFrame = 65_536;
   #staleMs = DEFAULT_STALE_S * 1000;
   #still = false; // one is to be sent
+  #rested = false; // a still has followed the last fix
   #early = false; // the application reported before the server's time was known
   /** @type {number | undefined} */
   #session;
@@ -74,6 +75,7 @@ export class Reporter {
       return 0;
     }
     const { seq } = this.buffer.add(given, now);
+    this.#rested = false;
     this.#early ||= time.ahead === undefined;
     pending(this.buffer.size);
     this.flush();
@@ -118,16 +120,28 @@ export class Reporter {
 
   /** A connection is ready. Nothing is sent before prepare(). @param {Partial<Connected>} connected */
   begin({ session, config }) {
-    const { clock, time } = this.#parts;
+    const { clock } = this.#parts;
     if (Math.abs(clock.now() - (this.#stoppedAt ?? clock.now())) > LONGEST_STOP_MS) this.pauseStills();
     this.#stoppedAt = undefined;
     this.#open = true;
     this.#again = true;
+    const isNew = session !== this.#session;
     this.#session = session;
     this.#maxFrame = config?.max_frame_bytes ?? this.#maxFrame;
     this.#staleMs = (config?.stale_s ?? DEFAULT_STALE_S) * 1000;
     this.#stills?.begin((config?.fix_s ?? DEFAULT_FIX_S) * 1000, this.#staleMs);
-    this.buffer.remind(clock.now() + (time.ahead ?? 0) - this.#staleMs);
+    this.buffer.remind(this.#staleBefore);
+    // The last fix may be stale or from a hide. Only the still that has followed it shows the user.
+    if (isNew && this.#rested) this.#stills?.sendIfDue(Infinity);
+  }
+
+  /** Whether a queued fix is recent enough to become the position. */
+  get locates() {
+    return this.buffer.size > 0 && this.buffer.lastAt >= this.#staleBefore;
+  }
+
+  get #staleBefore() {
+    return this.#parts.clock.now() + (this.#parts.time.ahead ?? 0) - this.#staleMs;
   }
 
   /** The connection has ended. @param {number} heard When the server was last heard. @param {boolean} forGood No other follows before start(). */
@@ -144,10 +158,10 @@ export class Reporter {
 
   /** @param {number} seq */
   acked(seq) {
-    const { clock, time, pending } = this.#parts;
+    const { clock, pending } = this.#parts;
     if (!this.buffer.acked(seq)) return;
     this.#delivered = true;
-    if (this.buffer.newestAt > clock.now() + (time.ahead ?? 0) - this.#staleMs) this.#told = { session: this.#session, at: clock.now() };
+    if (this.buffer.newestAt > this.#staleBefore) this.#told = { session: this.#session, at: clock.now() };
     pending(this.buffer.size);
   }
 
@@ -236,6 +250,7 @@ export class Reporter {
 
   #rest() {
     this.#still = this.#open;
+    this.#rested ||= this.#open;
     this.flush();
   }
 

@@ -135,6 +135,15 @@ final Map<String, WorldTest> queueTests = {
       {'type': 'still', 'ts': first['ts'], 'lat': 1.0, 'lng': 0.0},
     ]);
   },
+  'a new session is told at once of a still that followed the last fix': (w) async {
+    w.create().report(Fix(1, 0));
+    await w.accept();
+    await w.ack();
+    w.client.still();
+    await w.hangUp();
+    await w.accept(session: 2);
+    same(w.socket.frames.skip(1).map((frame) => frame['type']).toList(), ['fix', 'still']);
+  },
   'the first still of a connection carries the fix': (w) async {
     w.create().report(Fix(1, 0));
     await w.accept();

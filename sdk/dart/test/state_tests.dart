@@ -54,6 +54,16 @@ final Map<String, WorldTest> stateTests = {
     await w.accept(session: 2);
     same((w.client.near.length, w.last<ViewChanged>().gone), (0, {'a': 'replaced'}));
   },
+  'D3 so does a session that gets only stale fixes': (w) async {
+    w.create();
+    await w.accept();
+    await w.say(_friends(1, ['a'], full: true));
+    w.client.report(Fix(1, 0));
+    await w.hangUp();
+    await w.pass(700000);
+    await w.accept(session: 2);
+    same((w.socket.fixes.length, w.client.near.length), (1, 0));
+  },
   'a room is joined again after a gap or a reconnect, and keeps 100 messages': (w) async {
     final rooms = w.create().rooms;
     await w.accept();

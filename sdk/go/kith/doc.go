@@ -40,7 +40,8 @@
 //	    than Options.Buffer wait; then the oldest is dropped and counted.
 //	L2  Fixes are sent in rising Seq on every connection, from the first that is
 //	    not acknowledged.
-//	L3  View is what the last full `friends` said, with all that followed it.
+//	L3  View is what the last full `friends` said, with all that followed it. A new session
+//	    that will get no position empties it.
 //	L4  Close codes 4000–4099 end Run, except 4004, 4005 and a token that can be replaced;
 //	    others lead to a reconnect, with full jitter between them. A server's
 //	    retry_after_ms is obeyed once.

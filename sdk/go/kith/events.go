@@ -30,6 +30,11 @@ func (s *socket) onConnected(text []byte) error {
 	}
 	c.setClock(m.Now, s.asked)
 	c.remind = c.user != "" && c.vouches()
+	// A session without a position sends no view, and the old one may show a friend who has hidden since.
+	losesView := m.Session != c.session && !c.remind && len(c.view) > 0
+	if losesView {
+		clear(c.view)
+	}
 	c.user, c.ownToken, c.fallback.sos = m.User, c.token, false
 	c.fallback.end()
 	c.connected, c.session, c.stale = true, m.Session, int64(m.Config.StaleS*1000)
@@ -56,6 +61,9 @@ func (s *socket) onConnected(text []byte) error {
 	}
 	close(s.ready)
 	invoke(c.opt.OnConnected, m)
+	if losesView {
+		invoke(c.opt.OnFriends, Friends{Full: true})
+	}
 	return nil
 }
 

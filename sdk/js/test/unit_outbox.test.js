@@ -204,7 +204,8 @@ test("C7: a resting phone returns after an outage without a new fix, until an ho
     await rest(w, 2 * MINUTE);
     w.clock.freeze(15 * MINUTE);
     await w.comeBack({ session });
-    assert.deepEqual(await rest(w, MINUTE), [{ type: "still", ...BERLIN, ts, acc: 9 }, { type: "still" }]);
+    const further = session === 1 ? 1 : 2; // a new session gets the first at once
+    assert.deepEqual(await rest(w, MINUTE), [{ type: "still", ...BERLIN, ts, acc: 9 }, ...Array(further).fill({ type: "still" })]);
     await rest(w, 23 * MINUTE);
     assert.deepEqual(await rest(w, 10 * MINUTE), []);
   }

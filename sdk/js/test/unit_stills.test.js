@@ -32,7 +32,8 @@ test("V12: who reports once and stays is present: stills go out, ever more rarel
   assert.deepEqual(await pass(w, 10_000), ["still"]);
   await pass(w, 10 * MINUTE);
   await w.comeBack({ session: 2 });
-  assert.deepEqual(await pass(w, MINUTE), ["connect", "still at", "still"], "a server that has started anew does not know where");
+  assert.deepEqual(await pass(w, 1), ["connect", "still at"], "a server that has started anew does not know where");
+  assert.deepEqual(await pass(w, MINUTE), ["still", "still"]);
   await w.client.close();
   await w.clock.pass(MINUTE);
   assert.deepEqual(w.ws.sent, []);
@@ -168,4 +169,17 @@ test("stills outlast a short stop", async () => {
   await w.clock.pass(10_000);
   await w.open();
   assert.ok((await pass(w, MINUTE)).includes("still"));
+});
+
+test("a new session is told at once of a still that followed the last fix, which may be from a hide", async () => {
+  const w = fakeClient();
+  await w.open();
+  w.client.fix(BERLIN);
+  await pass(w, 10_000);
+  await w.comeBack({ session: 2 });
+  assert.deepEqual(await pass(w, 1000), ["connect", "fix"]);
+  w.client.still();
+  await pass(w, 1000);
+  await w.comeBack({ session: 3 });
+  assert.deepEqual(await pass(w, 1000), ["connect", "fix", "still"]);
 });

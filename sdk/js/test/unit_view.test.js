@@ -86,6 +86,14 @@ test("J3: a new session without a position empties the view: the server knows no
   assert.equal(w.client.view.size, 0);
 });
 
+test("J3: so does a new session that gets only stale fixes", async () => {
+  const w = await watched();
+  w.ws.say(frame(1, [item("a")], { full: true }));
+  w.client.fix({ lat: 1, lng: 2, ts: w.clock.now() - 3_600_000 });
+  await w.comeBack({ session: 2 });
+  assert.deepEqual([w.client.pending, w.client.view.size], [1, 0]);
+});
+
 test("J3: who has unsubscribed is told nothing; the same function may subscribe twice", async () => {
   const w = await watched();
   let calls = 0;

@@ -14,6 +14,7 @@ final class _Reporter {
   int? _serverSession, _positionedIn; // the current session, and the one that has this device's position
   _Queued? _undated; // the last fix that was reported without a connection
   bool _stillDue = false;
+  bool _rested = false; // a still has followed the last fix
   bool _delivered = false; // this connection has carried the last fix
   int? _stoppedAt; // when the client was closed, unless the app has reported since
 
@@ -38,6 +39,7 @@ final class _Reporter {
       return null;
     }
     stills?.reported(fix: true);
+    _rested = false;
     final seq = queue.add(queued);
     _session.emit(PendingChanged());
     flush();
@@ -59,7 +61,7 @@ final class _Reporter {
     stills?.pause();
   }
 
-  /// Prepares the queue for a new connection. Returns whether the server has no position and will get no fix.
+  /// Prepares the queue for a new connection. Returns whether the server has no position and will get no recent fix.
   bool onConnected(_Json frame) {
     final session = frame.get<int>('session');
     if (_stoppedAt case final at? when (_clock.now() - at).abs() > _longestStopMs) pauseStills();
@@ -75,8 +77,11 @@ final class _Reporter {
     stills?.use(_session.config);
     final isNew = session != _serverSession;
     _serverSession = session;
-    if (_positionedIn != session && queue.length == 0 && queue.newest != null) stills?.beat();
-    return isNew && queue.length == 0;
+    // The last fix may be stale or from a hide. Only a still then shows the user.
+    final needsStill = queue.length == 0 || isNew && _rested;
+    if (_positionedIn != session && needsStill && queue.newest != null) stills?.beat();
+    final locates = queue.length > 0 && (queue.latest?.ts ?? 0) >= _staleBefore;
+    return isNew && !locates;
   }
 
   void onDisconnect({required bool forGood}) {
@@ -131,7 +136,7 @@ final class _Reporter {
   void _sendStill() {
     if (!_session.isOpen) return;
     _store.sync(); // an upload may have delivered a later position
-    _stillDue = true;
+    _stillDue = _rested = true;
     flush();
   }
 
