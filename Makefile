@@ -168,7 +168,7 @@ bench-savina: ## compare the runtime with Erlang on the Savina suite (Linux, 5 m
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/savina $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(ONLY),-only '$(ONLY)') $(if $(CHECK),-check $(CHECK)) $(ARGS)
 
-bench-width: ## measure every route, message and command at two sizes (Linux, 11 minutes); ONLY=regexp ARGS=-help
+bench-width: ## measure every route, message and command at two sizes (Linux, 10 minutes); ONLY=regexp ARGS=-help
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/width $(if $(ONLY),-only '$(ONLY)') $(ARGS)
 
