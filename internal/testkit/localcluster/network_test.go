@@ -46,6 +46,9 @@ func isolate() error {
 			fmt.Fprintln(os.Stderr, "faults:", err) // only the upgrade fails for it
 		}
 	}
+	if err := servers.RequireCached(context.Background(), os.Stdout, "weed"); err != nil {
+		fmt.Fprintln(os.Stderr, "faults:", err) // only the upgrade fails for it
+	}
 	if err := downloadDispatch(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, "faults:", err) // only Dispatch fails for it
 	}
