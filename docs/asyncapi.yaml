@@ -83,6 +83,7 @@ channels:
       sosChanged: {$ref: '#/components/messages/sosChanged'}
       offers: {$ref: '#/components/messages/offers'}
       self: {$ref: '#/components/messages/self'}
+      allowed: {$ref: '#/components/messages/allowed'}
       expiring: {$ref: '#/components/messages/expiring'}
       ping: {$ref: '#/components/messages/ping'}
       drain: {$ref: '#/components/messages/drain'}
@@ -153,6 +154,7 @@ operations:
       - {$ref: '#/channels/socket/messages/sosChanged'}
       - {$ref: '#/channels/socket/messages/offers'}
       - {$ref: '#/channels/socket/messages/self'}
+      - {$ref: '#/channels/socket/messages/allowed'}
       - {$ref: '#/channels/socket/messages/expiring'}
       - {$ref: '#/channels/socket/messages/ping'}
       - {$ref: '#/channels/socket/messages/drain'}
@@ -186,6 +188,7 @@ components:
           device: {type: string, minLength: 1, maxLength: 64, default: default, description: No control characters. A second connection with the same user and device closes the first, examples: [phone]}
           radius_m: {type: number, minimum: 100, description: 'Metres within which friends are shown, for as long as this connection is open', examples: [5000]}
           self: {type: boolean, default: false, description: 'Send `self` messages', examples: [true]}
+          allowed: {type: boolean, default: false, description: 'Send `allowed` messages', examples: [true]}
           absent_events: {type: boolean, default: false, description: 'Send a room event `absent` for a changed absent member, instead of a new `state`. A guest can set it too', examples: [true]}
           short_events: {type: boolean, default: false, description: 'Send the room events `retracted` and `edited` instead of a new `state`, which is large in a large room. A guest can set it too', examples: [true]}
           rooms: {type: boolean, default: false, description: 'Enter all rooms that the user belongs to, even after the offline grace; a `state` of each follows', examples: [true]}
@@ -214,6 +217,7 @@ components:
           device: {type: string, minLength: 1, maxLength: 64, default: default, examples: [phone]}
           radius_m: {type: number, minimum: 100, examples: [5000]}
           self: {type: boolean, default: false, examples: [true]}
+          allowed: {type: boolean, default: false, description: A viewer of a follow link gets none, examples: [true]}
           ack_delay_ms: {$ref: '#/components/schemas/ackDelay'}
           ping_s: {$ref: '#/components/schemas/askedPing'}
           view: {type: boolean, default: true, examples: [false], description: 'With false, the connection starts in the background; see `view`'}
@@ -953,6 +957,70 @@ components:
               this_device: {type: boolean, description: It is the device of this connection}
               mock: {type: boolean}
               until: {type: integer, description: When the position becomes stale without another report}
+    allowed:
+      summary: What the user allows others to see
+      description: |
+        Only if `connect` had `allowed: true`: once after `connected`, then whenever its content changes. Each message
+        replaces the previous one, and a slow reader gets the newest. Each `mode` is the result of all the user's own rules.
+        Other people's settings, presence and distance do not count, and neither do blocks of strangers.
+        Exceptions beyond 100 come first, in messages with `more`, which have no other members.
+      examples:
+        - payload: {"type": "allowed", "friends": {"mode": "exact", "until": 1800003600000, "then": "area"}, "exceptions": [{"user": "bob", "mode": "area"}], "rooms": [{"room": "ride", "mode": "none"}], "links": [], "position": {"state": "current", "device": "phone", "this_device": true}}
+      payload:
+        type: object
+        required: [type, exceptions]
+        properties:
+          type: {const: allowed}
+          more: {type: boolean, description: These exceptions belong to the next `allowed` message without `more`}
+          friends:
+            type: object
+            description: What a friend gets who is not among `exceptions`. For a guest, it is `none`
+            required: [mode]
+            properties:
+              mode: {type: string, enum: [exact, area, none]}
+              until: {type: integer, description: When the mode next changes by itself; absent = never}
+              then: {type: string, enum: [exact, area, none], description: The mode from `until` on}
+          exceptions:
+            type: array
+            description: 'The friends whose entry differs from `friends`, and the matches who get anything now or later'
+            items:
+              type: object
+              required: [user, mode]
+              properties:
+                user: {type: string}
+                mode: {type: string, enum: [exact, area, none]}
+                until: {type: integer}
+                then: {type: string, enum: [exact, area, none]}
+                match: {type: boolean}
+          rooms:
+            type: array
+            description: 'The rooms that the user belongs to. Single members get less if the user restricts or blocks them'
+            items:
+              type: object
+              required: [room, mode]
+              properties:
+                room: {type: string}
+                mode: {type: string, enum: [exact, area, none]}
+                until: {type: integer}
+                then: {type: string, enum: [exact, area, none]}
+          links:
+            type: array
+            description: The user's follow links
+            items:
+              type: object
+              required: [link, mode]
+              properties:
+                link: {type: string}
+                mode: {type: string, enum: [exact, area, none]}
+                until: {type: integer}
+                then: {type: string, enum: [exact, area, none]}
+          position:
+            type: object
+            required: [state]
+            properties:
+              state: {type: string, enum: [none, stale, withheld, current], description: '`withheld`: it is fresh, but somebody gets less of it than they are allowed'}
+              device: {type: string, description: The leading device}
+              this_device: {type: boolean, description: 'It is the device of this connection; absent with `none`'}
     expiring:
       summary: The token expires in 60 s
       description: 'Unless the client sends `token`, the connection closes with 4002 when the token expires. After a renewal, this message waits until half of the new token''s lifetime has passed.'

@@ -32,6 +32,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 	follow := links.Service{Store: n.store, Rooms: n.rooms, Sync: n.common.Changes.Sync}
 	logins := changes.Logins{Accounts: n.holds.Accounts(n.accounts), Changes: n.changes, Read: n.store.ArrivalOf, Here: n.views.Here}
 	needs := socket.SocketPorts{Viewers: follow, Keys: n.keys, Far: far, Live: actorsOf, Accounts: logins, Readiness: status.Admission{Of: n.ready}, Strangers: n.strangersPort(), Router: n.router, Rooms: n.holds.Rooms(n.rooms), SOS: n.holds.SOS(n.alerts)}
+	needs.Allowed = live.Allowed{OwnRules: n.store, Host: n.host, Holds: &n.holds}
 	sockets := socket.NewSockets(n.hub, needs, n.auth)
 	c := httpapi.DefaultHTTPConfig()
 	c.Origins, c.Now, c.Pages, c.NoHistory = n.origins(), n.now, n.pages(), !n.cfg.History.Stored()

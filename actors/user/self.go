@@ -10,23 +10,34 @@ func (t *turn) onWatchSelf(m *protocol.WatchSelf) {
 	for i := range t.devices() {
 		if d := &t.devices()[i]; d.Conn == m.Conn {
 			d.Mark(position.Watching, true)
-			t.pushSelf(d)
+			if self := t.self(d); self != nil {
+				protocol.Push(t.out, d.Conn, &model.Change{Self: self})
+			}
 		}
 	}
 }
 
-// pushSelves pushes the user's own position to the connections that watch it.
+// pushSelves pushes the user's own position and its exposure to the connections that watch either.
+// A device has no room for a second flag, so the gateway drops the one that its client has not asked for.
 func (t *turn) pushSelves() {
 	for i := range t.devices() {
 		if d := &t.devices()[i]; d.Is(position.Watching) {
-			t.pushSelf(d)
+			change := &model.Change{Exposure: t.exposure(d)}
+			if t.selfChanged {
+				change.Self = t.self(d)
+			}
+			protocol.Push(t.out, d.Conn, change)
 		}
 	}
 }
 
-func (t *turn) pushSelf(to *device) {
-	if t.located && !t.ready {
-		return // the stored leader may still replace the position
+// provisional reports whether the stored leader may still replace the position.
+func (s *State) provisional() bool { return s.located && !s.ready }
+
+// self returns nil while the position is provisional.
+func (t *turn) self(to *device) *model.Self {
+	if t.provisional() {
+		return nil
 	}
 	self := &model.Self{Position: t.position}
 	if t.position != nil {
@@ -35,5 +46,5 @@ func (t *turn) pushSelf(to *device) {
 			self.Device, self.Here, self.Mock = d.ID, d == to, d.Mock()
 		}
 	}
-	protocol.Push(t.out, to.Conn, &model.Change{Self: self})
+	return self
 }

@@ -71,6 +71,8 @@ type Change struct {
 	Near []Near
 	Gone []Gone
 	Self *Self // nil = unchanged
+	// Exposure is for connections that watch what their user allows; nil = unchanged.
+	Exposure *Exposure
 	// Far changes the list of friends beyond the radius; nil = unchanged. In it, Away
 	// means that the friend has crossed the radius inwards.
 	Far *Change

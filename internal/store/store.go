@@ -296,6 +296,7 @@ type Database interface {
 	Leases
 	Listings
 	Logins
+	OwnRules
 	PendingCrossings
 	PlaceOffers
 	Push

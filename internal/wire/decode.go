@@ -94,7 +94,7 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 			f.Age = time.Duration(min(ms, float64(MaxAge.Milliseconds()))) * time.Millisecond
 		}
 		return ok
-	case mOn, mSelf, mRooms, mAbsentEvents, mShortEvents, mAwaited, mMore, mEndMatches:
+	case mOn, mSelf, mAllowed, mRooms, mAbsentEvents, mShortEvents, mAwaited, mMore, mEndMatches:
 		*f.flag(m), ok = s.bool()
 		return ok
 	case mLinger:
@@ -123,6 +123,8 @@ func (f *Frame) flag(m member) *bool {
 	switch m {
 	case mSelf:
 		return &f.Self
+	case mAllowed:
+		return &f.Allowed
 	case mRooms:
 		return &f.Rooms
 	case mAbsentEvents:
@@ -274,7 +276,7 @@ func readItems(s *scanner, items []Item) []Item {
 type need struct{ must, may member }
 
 var needs = [typeCount]need{
-	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf | mRooms | mAbsentEvents | mShortEvents | mAckDelay | mView | mPing},
+	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf | mAllowed | mRooms | mAbsentEvents | mShortEvents | mAckDelay | mView | mPing},
 	Fix:       {may: mMore},
 	Fixes:     {must: mFixes, may: mMore},
 	Radius:    {must: mRadius},
@@ -384,6 +386,7 @@ var memberNames = map[member]struct{ name, must string }{
 	mUntil:    {"until", "must be a time in Unix milliseconds."},
 	mThen:     {"then", "must be exact, area or none."},
 	mSelf:     {"self", "must be true or false."},
+	mAllowed:  {"allowed", "must be true or false."},
 	mRooms:    {"rooms", "must be true or false."},
 	mAckDelay: {"ack_delay_ms", "must be a number of milliseconds from 0 to 30000."},
 	mView:     {"view", "must be true or false."},

@@ -76,6 +76,7 @@ type Frame struct {
 	Device   model.DeviceID    // connect
 	RadiusM  float64           // connect, radius: metres; NaN = not given (connect only)
 	Self     bool              // connect: send `self` frames
+	Allowed  bool              // connect: send `allowed` frames
 	Rooms    bool              // connect: enter all rooms that the user belongs to; join: only if it is one of them
 	AckDelay time.Duration     // connect: how long an ack may wait for another frame
 	Fix      RawFix            // fix; still (Seq only)
@@ -167,6 +168,7 @@ const (
 	mPool
 	mLinger
 	mEndMatches
+	mAllowed
 )
 
 // mChoice is what every choice may have.

@@ -76,6 +76,41 @@ export interface Self extends Pick<Near, "lat" | "lng" | "ts" | "acc" | "speed" 
   until: number;
 }
 
+/** The result of all the user's own rules for a friend, a room or a follow link. */
+export interface Allowance {
+  readonly mode: "exact" | "area" | "none";
+  /** Unix milliseconds at which `mode` next changes by itself; absent = never. */
+  readonly until?: number;
+  /** The mode from `until` on. */
+  readonly then?: "exact" | "area" | "none";
+}
+
+export interface FriendAllowance extends Allowance {
+  readonly user: string;
+  readonly match?: boolean;
+}
+
+/** Whether those who are allowed a position get one. */
+export interface PositionStatus {
+  /** "withheld": it is fresh, but somebody gets less of it than they are allowed, usually until the next report. */
+  readonly state: "none" | "stale" | "withheld" | "current";
+  /** The leading device. */
+  readonly device?: string;
+  /** It is this client's. Absent with "none". */
+  readonly this_device?: boolean;
+}
+
+/** What the user allows others to see. Other people's settings, presence and distance do not count. */
+export interface Allowed {
+  /** For each friend who is not among `exceptions`. */
+  readonly friends: Allowance;
+  /** By user: the friends who get something else, and the matches who get anything now or later. */
+  readonly exceptions: ReadonlyMap<string, FriendAllowance>;
+  readonly rooms: ReadonlyMap<string, Allowance & { readonly room: string }>;
+  readonly links: ReadonlyMap<string, Allowance & { readonly link: string }>;
+  readonly position: PositionStatus;
+}
+
 export interface Gone {
   user: string;
   /** "replaced": a new full view does not have the friend, and the server did not say why. */
@@ -351,6 +386,8 @@ export interface Events {
   me: Me;
   /** With the option `self`, after each connect and on change; null = the server has no position. */
   self: Self | null;
+  /** The new `client.allowed`, which is undefined when the connection has ended. */
+  allowed: Allowed | undefined;
   strangers: Strangers;
   place: PlaceEvent;
   /** Repeated when the position changes, and after each connect while it is on. */
@@ -474,6 +511,8 @@ export interface Options {
   people?: boolean;
   /** Whether `self` events are wanted. */
   self?: boolean;
+  /** Whether `client.allowed` is wanted. */
+  allowed?: boolean;
   /** How long the server may delay an acknowledgement, and so `pending`, to save work; 0 to 30 000; absent = 1000. */
   ack_delay_ms?: number;
   /** Seconds of silence to ask for before the server pings. Default 300; the server grants at most its gateway.max_ping. */
@@ -528,6 +567,10 @@ export class KithClient {
   readonly rooms: ReadonlyMap<string, Room>;
   /** Who is near and no friend. */
   readonly strangers: Strangers;
+  /** With the option `allowed`; undefined until the current connection has told it. Replaced on each change. */
+  readonly allowed: Allowed | undefined;
+  /** The friend's entry in `allowed.exceptions`, or else `allowed.friends`. It does not check that they are friends. */
+  allowedFor(user: string): (Allowance & Partial<FriendAllowance>) | undefined;
   /** The SOS calls that are on, by user, including the user's own. Replaced on each change. */
   readonly sosCalls: ReadonlyMap<string, SOS>;
   /** The protective choices that wait for the server, oldest first. Replaced on each change. */

@@ -2,6 +2,7 @@
 // which rules it follows.
 
 import { apiURL, meURL, userOf } from "./address.js";
+import { Allowed } from "./allowed.js";
 import { within } from "./clock.js";
 import { Commands } from "./commands.js";
 import { KithError } from "./errors.js";
@@ -63,6 +64,7 @@ export class KithClient extends Commands {
   );
   #guest; // the token of a guest, once an invite has been taken
   #strangers = new Strangers((now) => this.#emit("strangers", now));
+  #allowed = new Allowed((now) => this.#onAllowed(now));
   #sos = new SOSCalls((now) => this.#emit("sosCalls", now));
   #handlers = new Handlers();
   #emit = (event, value) => this.#handlers.emit(event, value);
@@ -161,6 +163,11 @@ export class KithClient extends Commands {
     return this.#strangers.now;
   }
 
+  /** With the option `allowed`: what the user allows others to see; undefined until this connection has told it. */
+  get allowed() {
+    return this.#allowed.now;
+  }
+
   /** The SOS calls that are on, by user, including the user's own. */
   get sosCalls() {
     return this.#sos.now;
@@ -189,6 +196,11 @@ export class KithClient extends Commands {
   /** When something last came from the server; 0 = there is no connection. */
   get heard() {
     return this.#socket?.heard ?? 0;
+  }
+
+  /** The entry of `allowed` that applies to a friend. */
+  allowedFor(user) {
+    return this.#allowed.of(user);
   }
 
   /** Connects, and keeps connected until close(). */
@@ -327,12 +339,12 @@ export class KithClient extends Commands {
   }
 
   #hello() {
-    const { device, radius_m, ack_delay_ms, ping_s, self } = this.#opt;
+    const { device, radius_m, ack_delay_ms, ping_s, self, allowed } = this.#opt;
     const view = (this.#serverBackground = this.#background) ? false : undefined;
     this.#radius = radius_m;
     this.#askedAt = this.#clock.now();
     const who = typeof this.#token === "string" ? { token: this.#token } : this.#token;
-    this.#socket.send({ type: "connect", ...who, device, radius_m, ack_delay_ms, ping_s, view, self: self || undefined, rooms: true, absent_events: true, short_events: true });
+    this.#socket.send({ type: "connect", ...who, device, radius_m, ack_delay_ms, ping_s, view, self: self || undefined, allowed: allowed || undefined, rooms: true, absent_events: true, short_events: true });
   }
 
   #tellView() {
@@ -416,6 +428,8 @@ export class KithClient extends Commands {
         return this.#far.apply(message);
       case "self":
         return this.#emit("self", message.position ?? null);
+      case "allowed":
+        return this.#allowed.apply(message);
       case "me":
       case "people":
         for (const [event, value] of eventsOf(message)) this.#emit(event, value);
@@ -480,6 +494,11 @@ export class KithClient extends Commands {
   #onMe(now) {
     for (const { share } of [...(now.friends?.values() ?? []), now]) this.#time.note(share?.until);
     this.#emit("me", now);
+  }
+
+  #onAllowed(now) {
+    for (const { until } of [...now.exceptions.values(), ...now.rooms.values(), ...now.links.values(), now.friends]) this.#time.note(until);
+    this.#emit("allowed", now);
   }
 
   #onChoice(event) {
@@ -594,6 +613,8 @@ export class KithClient extends Commands {
 
   #setState(change) {
     this.#state = change.state;
+    const forgotten = this.#allowed.forget(); // each change of state ends or begins a connection
     this.#emit("state", { code: undefined, reason: undefined, retryInMs: undefined, ...change });
+    if (forgotten) this.#emit("allowed", undefined);
   }
 }

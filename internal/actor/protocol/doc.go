@@ -11,6 +11,7 @@
 //	TakeLead       gateway, alert service    user  once
 //	SetRadius      gateway                   user  once
 //	WatchSelf      gateway                   user  once, after Attach
+//	WatchExposure  gateway                   user  idempotent, after Attach
 //	WatchAbsent    gateway                   user  once, after Attach
 //	WantState      gateway                   user  once per short room event
 //	WatchFar       gateway                   user  once, after Attach

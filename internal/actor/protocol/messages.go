@@ -68,6 +68,13 @@ type WatchSelf struct {
 	Conn model.ConnID
 }
 
+// WatchExposure has a model.Exposure pushed to a connection, now and on every change.
+type WatchExposure struct {
+	actors.Msg
+	Conn  model.ConnID
+	Rules *model.Rules // returned with the first one; may be nil
+}
+
 // SetView says that a connection has gone to the background, which ends its far list, or has
 // come to the foreground, where it needs the full view and the state of each room.
 type SetView struct {

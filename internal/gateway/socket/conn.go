@@ -146,6 +146,7 @@ func (c *Conn) end(panicked any) {
 	}
 	c.in.free()
 	c.unwatchKey()
+	c.unwatchAllowed()
 	hub.lockouts.Release(c.in.pass)
 	hub.pulse.disarm(c)
 	hub.conns.take(c.id)

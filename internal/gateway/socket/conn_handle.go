@@ -220,6 +220,7 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 	c.mu.Unlock()
 	c.attachLive(f, radius)
 	<-ready // of the answer, or of the end
+	c.watchAllowed(f)
 	changed, inRooms := c.arrive(claims, self)
 	if changed {
 		c.catchUp(self)

@@ -100,6 +100,7 @@ func (c *Conn) connectGuest(f *wire.Frame, raw []byte, radius float32) {
 	c.mu.Unlock()
 	c.attachLive(f, radius)
 	<-ready
+	c.watchAllowed(f)
 	c.joinRooms(false)
 }
 

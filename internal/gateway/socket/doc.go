@@ -69,6 +69,8 @@
 //	GW22 With ack_delay_ms, a `fix` may wait for its commit, for less than that and less than a
 //	     second. A first fix, a backlog and the fixes of a user with an SOS do not wait. The
 //	     client's next message and the end of the connection end the wait.
+//	GW23 A client that asks for `allowed` gets the newest content, and never the same twice in
+//	     a row. Only a logged change of its user's rules or rooms causes a read.
 //
 // Decided here: a binary message closes 4000, since such a client was written
 // for something else. A `fixes` frame counts as one frame for the rate and by

@@ -40,6 +40,9 @@ type Hub struct {
 
 	lockouts edge.Lockouts
 
+	ruleWatchers RuleWatchers
+	ruleReaders  chan struct{} // holds a token for each read of rules
+
 	connIDs, waiterIDs atomic.Uint64
 	open               atomic.Int64 // connections, or upgrades on their way to be one
 	clients            atomic.Int64 // connections that no other node proxies
@@ -69,6 +72,7 @@ func NewHub(cfg SocketConfig, reg prometheus.Registerer, log *slog.Logger) (*Hub
 	}
 	h := &Hub{cfg: cfg, log: log, metrics: m, traces: traces{shown: m.traces}, users: edge.NewAllowances(), began: cfg.Now(), pulse: newPulse(cfg.pulseEvery()), hurry: make(chan struct{})}
 	h.logins.slots, h.crowd.now = make(chan struct{}, loginSlots), cfg.Now
+	h.ruleReaders = make(chan struct{}, ruleReaders)
 	if !cfg.NoPollers {
 		if h.pollers, err = startPollers(&h.conns, &h.work, &cfg); err != nil {
 			return nil, err

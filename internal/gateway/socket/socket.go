@@ -31,6 +31,7 @@ type SocketPorts struct {
 	Keys      ports.Keys      // nil = only JWTs are accepted
 	Viewers   ports.Viewers   // nil = there are no follow links
 	SOS       ports.SOS       // nil = sos messages are unavailable
+	Allowed   ports.Allowed   // nil = no `allowed` frames are sent
 }
 
 // Sockets takes WebSocket connections: an http.Handler for GET /v1/ws.

@@ -40,6 +40,8 @@ type output struct {
 	nameless []unmet  // was shown, without a name as these could not be read
 	lookout  *lookout // nil = the client has neither asked for strangers nor been told of any
 
+	allowed *ruleWatch // nil = the client has not asked for `allowed` frames; the reading goroutine sets it
+
 	acks     acks
 	ackDelay time.Duration // how long the client lets an ack wait; see commitShare
 	ackPaced bool          // the ackPacer has it
@@ -60,6 +62,7 @@ type pending struct {
 	self      *model.Self    // likewise
 	rooms     roomNews
 	paced     bool // a timer will have it written; see wakeForJoin
+	allowed   bool // output.allowed has a new frame
 	view      view
 	far       *view         // nil = nothing waits
 	final     []byte        // the close frame, after which nothing comes
@@ -231,17 +234,26 @@ func (c *Conn) push(change *model.Change) {
 	if c.phase != open {
 		return
 	}
+	self := change.Self
+	if w := c.out.allowed; w != nil {
+		if change.Exposure != nil {
+			c.pushExposure(change.Exposure)
+		}
+		if !w.wantsSelf {
+			self = nil
+		}
+	}
 	far := change.Far != nil && c.out.viewing.admits(awaitsFar, change.Far.Full)
 	near := c.out.viewing.admits(awaitsFriends, change.Full)
-	if !far && !near && change.Self == nil {
+	if !far && !near && self == nil {
 		return
 	}
 	p := c.out.waiting()
 	if far {
 		c.pushFar(p, change.Far)
 	}
-	if change.Self != nil {
-		p.self = change.Self
+	if self != nil {
+		p.self = self
 	}
 	if near {
 		c.pushNear(p, change)
@@ -449,6 +461,7 @@ func (c *Conn) takeWaiting(f *batch) (took page) {
 	}
 	c.takeLookout(f, p)
 	c.takeSelf(f, p)
+	c.takeAllowed(f, p)
 	if c.due.ackBy != 0 {
 		p.ack, p.acks, c.due.ackBy = c.out.acks.sent, true, 0
 	}

@@ -99,6 +99,7 @@ func (a *Applier) applyChange(c *store.Change) {
 		}
 	}
 	a.Others.deliver(a.Host, messages)
+	reviewRules(a.Hub.RuleWatchers(), c)
 }
 
 // missedChanges reloads all users and rooms. If the database has lost changes, actors may hold
@@ -106,6 +107,7 @@ func (a *Applier) applyChange(c *store.Change) {
 func (a *Applier) missedChanges(ctx context.Context, diverged bool) error {
 	a.logins.forgetAll()
 	a.Others.distrust()
+	a.Hub.RuleWatchers().AllChanged()
 	if err := a.Keys.Recheck(ctx); err != nil {
 		return err
 	}

@@ -149,7 +149,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "internal/wire", "geo", "internal/domain/appregion", "internal/sys/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/stack", "internal/domain/storedactor", "internal/work/task", "internal/timetext", "docs", "internal/model"},
+		May: []string{"internal/gateway/...", "presence", "internal/wire", "geo", "internal/domain/appregion", "internal/sys/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/stack", "internal/domain/storedactor", "internal/domain/visibility", "internal/work/task", "internal/timetext", "docs", "internal/model"},
 	},
 	{
 		Path: "internal/webhook", Job: "tells other services who comes near whom",
@@ -252,7 +252,7 @@ var Folders = []Folder{
 	{Path: "internal/domain/revision", Job: "keeps revisions in 32 bits", May: []string{"presence", "internal/model"}},
 	{Path: "internal/domain/roompos", Job: "compares the positions of a room's members", May: []string{"geo", "presence", "internal/model"}},
 	{Path: "internal/actor/sosnotice", Job: "passes stored SOS calls through their viewer's actor", May: []string{"actors", "presence", "internal/model"}},
-	{Path: "internal/domain/visibility", Job: "decides who may see a position, and how precisely; pure", May: []string{"presence", "internal/model"}},
+	{Path: "internal/domain/visibility", Job: "decides who may see a position, and how precisely; pure", May: []string{"presence", "internal/domain/followlink", "internal/model"}},
 	{Path: "internal/domain/greeting", Job: "the greetings between strangers and the reports about them, as types", May: []string{"presence", "internal/model"}},
 	{Path: "internal/domain/followlink", Job: "the names and limits of follow links", May: []string{"presence"}},
 	{Path: "internal/testkit/sqlmeter", Job: "counts the rows and instructions of SQLite, and records and explains its statements"},
