@@ -18,6 +18,7 @@ seeded=(
 	"KITH_WORLDS=1000 $run ./internal/testkit/stage -run '^TestHistories'"
 	"KITH_CLUSTERS=1 $run ./node/scenarios -run '^TestCluster_PeopleSeeEachOtherWhileNodesDie'"
 	"KITH_WORLDS=5 $run ./sdk/scenarios -run '^TestScenarios//^seed_'"
+	"KITH_WORLDS=3 $run ./web -run '^TestAllowed_Random'"
 	"KITH_DUMPS=10 $run ./internal/store/postgres -run '^TestG(1_Raced|2_Raced|9_)'"
 	"KITH_SOAK=1 $run ./internal/store/sqlite -run '^TestContract' -rapid.checks 100"
 	"$run ./actors/host -rapid.checks 200"

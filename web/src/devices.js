@@ -1,5 +1,6 @@
 // The user's signed-in browsers and device keys, and the settings for tracking apps.
 import { useEffect, useRef, useState } from "preact/hooks";
+import { deviceText } from "./allowed.js";
 import { messageOf } from "./api.js";
 import { base } from "./config.js";
 import { Confirm, Copyable, useRequest } from "./controls.js";
@@ -97,6 +98,15 @@ function useFirstPosition(live, key) {
   return received;
 }
 
+/** Says which device others see, since a position that has arrived need not be the one that counts. @param {Live} live @param {string} device */
+function leaderText({ client: { allowed } }, device) {
+  if (!allowed) return "";
+  const { position } = allowed;
+  if (position.state === "none" || position.state === "stale") return "Others will see the next one.";
+  if (position.device === device) return `Others see the location from “${device}”.`;
+  return `Others still see the location from ${deviceText(position)}. “${device}” takes over when it moves, or when that device stops.`;
+}
+
 /** @param {{live: Live, created: NewKey, used?: Device, onDone: () => void}} props used is the key's row in the list */
 function Settings({ live, created: { device, apps }, used, onDone }) {
   const [id, setID] = useState("");
@@ -121,7 +131,7 @@ function Settings({ live, created: { device, apps }, used, onDone }) {
       <li>${app.link ? html`Apply the settings.<div class="buttons"><a class="button" href=${app.link}>Set up ${app.name} on this phone</a></div>
         ${app.qr && html`<details><summary>QR code for another phone</summary><img class="qr" src=${app.qr} alt=${`QR code with the settings for ${app.name}`} /></details>`}
         <details><summary>Enter them by hand</summary>${manual}</details>${app.note && html`<p class="sub">${app.note}</p>`}` : manual}</li>
-      <li id="first-position"><span role="status">${received ? html`<b>First position received.</b>`
+      <li id="first-position"><span role="status">${received ? html`<b>First position received.</b> ${leaderText(live, device)}`
         : `${used?.last_seen ? "The app has connected. " : ""}Waiting for the first position…`}</span></li>
     </ol>
     <button class="primary" onClick=${onDone}>Done</button>

@@ -1,5 +1,6 @@
 // The list of everybody: who asks, friends near and not near, whom I asked and block.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { markOf } from "./allowed.js";
 import { FriendArrivals } from "./arrivals.js";
 import { config } from "./config.js";
 import { Distance, Facts, LowBattery } from "./facts.js";
@@ -28,7 +29,7 @@ export function Avatar({ live, user, card, self, away, small }) {
 /** Prompts follow the people, so that they cannot push them out of sight. */
 export function People({ live, pin, selected, onSelect, onShowAll, prompts, invite }) {
   useEffect(() => live.lookAgain(), [live, selected]);
-  const { near, far, elsewhere, offline, hidden, ghost } = groups(live);
+  const { near, far, reconnecting, elsewhere, offline, hidden, ghost } = groups(live);
   const { friends, asked, blocked } = live.mine;
   const unplaced = pin.server === null || pin.stale;
   const awaitsMatch = isAttendee(live) && friends?.size === 0;
@@ -40,9 +41,10 @@ export function People({ live, pin, selected, onSelect, onShowAll, prompts, invi
     <${Requests} live=${live} users=${live.discovery.otherRequests} />
     ${awaitsMatch && html`<div class="empty"><b>No friends yet</b><p>Say hello in Discover. Once a greeting is accepted, you find that person here and on the map.</p></div>`}
     ${pin.at && !live.ghost && !awaitsMatch && html`<${Group} id="near" title="Nearby" people=${near} ...${rows}
-      none=${friends?.size === 0 ? "No friends yet. Add one below." : far.length > 0 ? "" : `No friends within ${metres(live.radius || 0)}. They appear here when they are nearby.`} />`}
+      none=${friends?.size === 0 ? "No friends yet. Add one below." : far.length + reconnecting.length > 0 ? "" : `No friends within ${metres(live.radius || 0)}. They appear here when they are nearby.`} />`}
     <${Group} id="far" title=${pin.server === null ? "Friends" : "Farther away"} people=${far} ...${rows} />
     ${far.length > 0 && showAll}
+    <${Group} id="reconnecting" title="Reconnecting" people=${reconnecting} ...${rows} />
     <${Group} id="ghosted" title="Friends" people=${ghost} ...${rows} />
     <${Group} id="elsewhere" title=${unplaced ? "Online" : "Out of range"} people=${unplaced ? elsewhere.map((f) => ({ ...f, words: "share your location to see theirs" })) : elsewhere} ...${rows} />
     <${Group} id="offline" title="Offline" people=${offline} ...${rows} />
@@ -87,12 +89,14 @@ export function useRevealed(open) {
 function Row({ live, user, is, away, open, onSelect, sub, end, children }) {
   const visit = live.visits.text(user);
   const greeting = live.greetings.of(user);
+  const mark = markOf(live, user);
   return html`<li ref=${useRevealed(open)} class="row ${open ? "open" : ""} ${live.isFresh(user) ? "fresh" : ""}" data-user=${user} data-is=${is}>
     <button class="row-head" aria-expanded=${open} onClick=${() => onSelect(open ? "" : user)}>
       <${Avatar} live=${live} user=${user} away=${away} />
       <span class="who"><span class="name">${live.nameOf(user)}</span>${greeting?.name && html`<span class="sub alias">met as <bdi>${greeting.name}</bdi></span>`}
         ${greeting && live.greetings.isUnread(greeting) && html`<span><span class="waiting">new message</span></span>`}
         ${visit && html`<span class="sub visit">${visit}</span>`}<span class="sub">${sub}</span>
+        ${mark && html`<span class="sub allows">${mark}</span>`}
         <${Unconfirmed} live=${live} about=${(message) => message.user === user} /></span>${end}
     </button>
     ${open && html`<div class="row-body">${greeting && html`<button class="primary wide message" onClick=${() => live.greetings.show(greeting.id)}>Message</button>`}

@@ -1,5 +1,6 @@
 // The state of the connection in words.
 import { useState } from "preact/hooks";
+import { chipOf } from "./allowed.js";
 import { base, config } from "./config.js";
 import { html } from "./html.js";
 import { userOf } from "./identity.js";
@@ -29,9 +30,9 @@ export function linkText(link, cutOff = false) {
   if (cutOff && link.state === "open") return { short: "Offline", long: "this device is offline", tone: "bad" };
   switch (link.state) {
     case "open":
-      return { short: "Live", long: "connected", tone: "good" };
+      return { short: "Connected", long: "connected", tone: "good" };
     case "connecting":
-      return { short: "Connecting", long: why ? `reconnecting: ${why}` : "connecting", tone: "busy" };
+      return { short: why ? "Reconnecting" : "Connecting", long: why ? `reconnecting: ${why}` : "connecting", tone: "busy" };
     case "waiting": {
       const s = Math.max(0, Math.ceil((link.retryAt - Date.now()) / 1000));
       const offline = navigator.onLine === false;
@@ -44,12 +45,15 @@ export function linkText(link, cutOff = false) {
   }
 }
 
-const marks = { good: "●", busy: "◌", bad: "▲" };
+const marks = { good: "●", busy: "◌", bad: "▲", off: "○" };
 
-export function Chip({ live }) {
+/** Says whether others get the user's position, or why there is no connection. */
+export function Chip({ live, onOpen }) {
   const { link, cutOff } = live;
-  const { short, long, tone } = linkText(link, cutOff);
-  return html`<span class="chip ${tone}" title=${long} id="link" data-state=${link.state}><span aria-hidden="true">${marks[tone]}</span> ${short}</span>`;
+  const connection = linkText(link, cutOff);
+  const { short, tone } = link.state === "open" && !cutOff ? chipOf(live) : connection;
+  return html`<button class="chip ${tone}" title=${connection.long} aria-label=${`${short}. Who can see me?`} id="link" data-state=${link.state} aria-haspopup="dialog" onClick=${onOpen}>
+    <span aria-hidden="true">${marks[tone]}</span> ${short}</button>`;
 }
 
 /** Says why there is no connection, and what can be done about it. */

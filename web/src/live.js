@@ -13,6 +13,7 @@ import { paced } from "./paced.js";
 import { Personal } from "./personal.js";
 import { Places } from "./places.js";
 import { keep } from "./session.js";
+import { ShareTaps } from "./sharetaps.js";
 import { TabLock } from "./tablock.js";
 import { Unsent } from "./unsent.js";
 import { Visits } from "./visits.js";
@@ -33,8 +34,6 @@ const freshMs = 1600;
 /** The close code for a connection that another tab has taken over. */
 const replaced = 4003;
 
-const precisions = ["none", "area", "exact"];
-
 const roomEnds = { kicked: "The owner removed you from the room.", closed: "The owner ended the room.", ended: "The room has ended.", too_many: "The room is full." };
 const roomFull = "One of your rooms is full. You will enter it when someone leaves or goes offline.";
 
@@ -54,7 +53,9 @@ export class Live {
     this.places = new Places((user) => this.near.get(user) ?? this.far.get(user), (user) => this.onFar({ full: false, entered: [], updated: [], gone: [{ user, reason: "replaced" }] }));
     this.chosen = new Map(); // user or "" → the share of a call that is still pending
     this.choices = new Choices(this);
-    this.before = new Map(); // user or "" → the mode before the one that holds
+    this.shareTaps = new ShareTaps(this.personal);
+    /** What the user allows, as the server said last. @type {import("../../sdk/js/kith.js").Allowed | undefined} */
+    this.allowed = undefined;
     this.radius = 0;
     this.resizing = false;
     this.looks = { cards: null, of: new Map() };
@@ -76,7 +77,7 @@ export class Live {
     };
     this.tabLock = new TabLock(me.user, () => this.reopenIfReplaced());
     document.addEventListener("visibilitychange", this.onVisibility);
-    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set(), choice: new Set(), signedIn: new Set(), widened: new Set() };
+    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set(), choice: new Set(), signedIn: new Set(), withheld: new Set() };
     this.discovery = new Discovery(this);
     this.greetings = new Greetings(this);
     this.unsent = new Unsent(this);
@@ -88,6 +89,7 @@ export class Live {
     const client = new KithClient({
       url: socketURL(),
       self: true,
+      allowed: true,
       ack_delay_ms: 0, // the pin and the status line follow `pending`
       token: () => this.freshToken(),
       user: this.me.user || undefined, // the client cannot read it from a browser key
@@ -100,6 +102,7 @@ export class Live {
       client.on("state", (s) => this.onState(s)),
       client.on("connected", (c) => this.onConnected(c)),
       client.on("self", (position) => this.emit("self", position)),
+      client.on("allowed", () => this.onAllowed(client.allowed)),
       client.on("pending", (n) => this.set({ pending: n })),
       client.on("choices", () => (this.saveNames(), this.choices.onChange())),
       client.on("choice", (outcome) => (this.choices.onOutcome(outcome), this.emit("choice", outcome))),
@@ -283,6 +286,11 @@ export class Live {
     this.emit("connected", c);
   }
 
+  onAllowed(allowed) {
+    this.set({ allowed: allowed ?? this.allowed });
+    if (allowed?.position.state === "withheld") this.emit("withheld");
+  }
+
   onError(e) {
     if (e.code === "storage") this.emit("say", `This browser’s storage is ${e.temporary ? "slow" : "not working"}.`, { more: "Your location may be delayed. Keep this page open while a choice is waiting" });
     else if (e.room) this.onFullRoom(e.room);
@@ -425,8 +433,8 @@ export class Live {
    */
   async share(user, mode, until = 0, then = undefined) {
     const was = this.wanted(user);
-    if (was && !was.until && was.mode !== mode) this.before.set(user, was.mode);
     const share = { ...(user ? { user } : {}), mode, ...(until ? { until, then } : {}) };
+    if (was) this.shareTaps.note(user, was, share);
     this.chosen.set(user, share);
     if (user && mode === "none" && was?.mode !== "none") this.set({ parting: { user, name: this.nameOf(user), hidesInRooms: true } });
     const client = this.awake();
@@ -434,7 +442,6 @@ export class Live {
     const told = new Promise((resolve) => (off = client.on("me", resolve)));
     try {
       await client.share(share);
-      if (was && precisions.indexOf(mode) > precisions.indexOf(was.mode)) this.emit("widened");
       await Promise.race([told, new Promise((wake) => setTimeout(wake, tellMs))]); // until then the old one would be drawn
     } catch (e) {
       this.choices.report(e);

@@ -41,7 +41,8 @@ export function MatchShare({ live, user, onLocate }) {
   const endsInHide = until > 0 && then === "none";
   const ends = mode !== "none" && endsInHide;
   const ended = mode === "none" && (!until || endsInHide);
-  const seen = `They see your ${mode === "exact" ? "exact location" : "area"}`;
+  const allowed = live.client.allowedFor(user)?.mode ?? mode;
+  const seen = allowed === "none" ? "You are hidden from everyone. Otherwise they can see you" : `They see your ${allowed === "exact" ? "exact location" : "area"}`;
   const afterStop = optInEnd(live, user) ? `, even if you ${stopText(live)}` : "";
   let state = `${seen} until you change that${afterStop}.`;
   if (ends) state = `${seen} until ${live.discovery.clock(until)}${endsAtStop(live, user, share) ? ` or until you ${stopText(live)}` : afterStop}.`;

@@ -1,5 +1,6 @@
 // The tab about me: who I am, who sees me, where I am, and behind "Details" the connection.
 import { useState } from "preact/hooks";
+import { deviceText } from "./allowed.js";
 import { ArrivalsSwitch } from "./arrivals.js";
 import { isShare } from "./choices.js";
 import { Avatar, rule } from "./friends.js";
@@ -56,8 +57,7 @@ export function Me({ live, pin, map, offered, licences, onSwitch, onErased, devi
 
 /** Which device the server has my position from. */
 function source({ server, fix }, live) {
-  const other = server.device?.startsWith("js-") ? "another browser" : server.device ? `“${server.device}”` : "another device";
-  const said = `${server.mock ? "Set manually in" : "From"} ${server.this_device ? "this browser" : other}, ${ago(live.now() - server.ts)}.`;
+  const said = `${server.mock ? "Set manually in" : "From"} ${deviceText(server)}, ${ago(live.now() - server.ts)}.`;
   return fix && !server.this_device ? `${said} This browser will take over if it moves while that device is stationary.` : said;
 }
 
@@ -124,11 +124,12 @@ function Details({ live, licences }) {
     ["User ID", live.me.user],
     ["Connection", linkText(link, live.cutOff).long],
     ["Unsent updates", pending === 0 ? "none" : pending],
+    ["Unconfirmed choices", Math.max(live.choices.waiting.length, live.chosen.size) || "none", "waiting-choices"],
     node && ["Node", node],
     live.settings && ["Update interval", duration(live.settings.fix_s * 1000)],
     link.last && ["Last disconnection", `${closeText(link.last)} (${link.last.code})`],
   ].filter(Boolean);
   return html`<details class="details"><summary>Details</summary>
-    <dl class="facts column">${rows.map(([k, v]) => html`<div key=${k}><dt>${k}</dt><dd>${v}</dd></div>`)}</dl>
+    <dl class="facts column">${rows.map(([k, v, id]) => html`<div key=${k}><dt>${k}</dt><dd id=${id}>${v}</dd></div>`)}</dl>
     <p class="hint"><a href=${licences}>Third-party licences</a></p></details>`;
 }

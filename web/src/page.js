@@ -1,5 +1,6 @@
 // The map with all that lies over it, for one user.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { seenBy } from "./allowed.js";
 import { ArrivalsPrompt } from "./arrivals.js";
 import { base, config } from "./config.js";
 import { Conversation, useNotifiedGreeting } from "./conversation.js";
@@ -31,7 +32,6 @@ import { Rooms } from "./rooms.js";
 import { isAttendee, landsOnDiscover, sectionsOf } from "./sections.js";
 import { drawSheet, next, yieldToNotices } from "./sheet.js";
 import { SOSBanners, SOSButton, coveredBySOS, useSOS } from "./sos.js";
-import { seenBy } from "./standing.js";
 import { Discover, Undo } from "./strangers.js";
 import { More, Tabs } from "./tabs.js";
 import { Toasts } from "./toasts.js";
@@ -41,6 +41,7 @@ import { unread } from "./unread.js";
 import { UnsentBar } from "./unsentbar.js";
 import { ByHand, WhereAmI } from "./where.js";
 import { Brand } from "./who.js";
+import { WhoSees } from "./whosees.js";
 
 /** The panel is drawn at most this often, and once a second for the ages. */
 const drawMs = 120;
@@ -69,6 +70,7 @@ export function Page({ town, offered, licences, onSwitch, onErased, invited }) {
   };
   const [map, setMap] = useState(null);
   const [askWhere, setAskWhere] = useState(true);
+  const [asksWho, setAsksWho] = useState(false);
   const [newKey, setNewKey] = useState(null);
   const page = useRef(null);
   const panel = useRef(null);
@@ -186,7 +188,7 @@ export function Page({ town, offered, licences, onSwitch, onErased, invited }) {
         ${asksWhere && html`<${WhereAmI} pin=${pin} live=${live} onClose=${() => setAskWhere(false)} onApp=${() => openMe("device-name")} />`}
         <${Toasts} live=${live} said=${said} onSelect=${select} /></div>
       <button class="float self" id="self" onClick=${() => setTab("me")}>
-        <${Avatar} live=${live} self=${true} /><span class="who"><span class="name">${live.self.name}</span><span class="sub">${seenBy(live, pin)}</span></span>
+        <${Avatar} live=${live} self=${true} /><span class="who"><span class="name">${live.self.name}</span><span class="sub">${seenBy(live)}</span></span>
       </button>
       ${links.button}
       <div class="float tools">
@@ -195,8 +197,10 @@ export function Page({ town, offered, licences, onSwitch, onErased, invited }) {
         <button class="zoom" aria-label="Zoom out" onClick=${() => map.zoom(-1)}>−</button>
       </div>
       <section class="panel" id="panel" ref=${panel} aria-label="Friends and settings" tabindex="-1">
-        <button class="handle" aria-expanded=${sheet === "tall"} onClick=${() => setSheet(next(sheet))}><span class="hidden">${sheet === "tall" ? "Show more of the map" : "Show more of the list"}</span></button>
-        <header class="head"><h1><${Brand} /></h1><${Chip} live=${live} /></header>
+        <div class="top">
+          <button class="handle" aria-expanded=${sheet === "tall"} onClick=${() => setSheet(next(sheet))}><span class="hidden">${sheet === "tall" ? "Show more of the map" : "Show more of the list"}</span></button>
+          <header class="head"><h1><${Brand} /></h1><${Chip} live=${live} onOpen=${() => setAsksWho(true)} /></header>
+        </div>
         ${conversation && html`<${Conversation} live=${live} notify=${messagePrompt} onLocate=${locate} ...${conversation} />`}
         <div class="bars" hidden=${Boolean(conversation)}>
           ${config.nodes && html`<${Nodes} live=${live} />`}
@@ -226,6 +230,7 @@ export function Page({ town, offered, licences, onSwitch, onErased, invited }) {
         <div class="foot"><${Tabs} tabs=${tabs} waiting=${waiting} tab=${shownTab} onTab=${openTab} />${!live.me.guest && html`<${SOSButton} live=${live} located=${Boolean(pin.at) && !pin.stale} sos=${sos} />`}</div>
       </section>
     </main>
+    ${asksWho && html`<${WhoSees} live=${live} pin=${pin} links=${links} leave=${leave} onClose=${() => setAsksWho(false)} />`}
     ${reporting && html`<${ReportDialog} key=${reporting.id} live=${live} person=${reporting} />`}
     ${live.parting && !reporting && html`<${RemainingDialog} key=${live.parting} live=${live} parting=${live.parting} links=${links.active} onEndLink=${links.end} />`}
     <div class="hidden" id="said" role="status" aria-live="polite">${said.sentence}</div>`;

@@ -37,7 +37,7 @@ export class Pin {
     this.listeners = new Set();
     this.offs = [live.on("connected", () => this.onConnected()), live.on("self", (p) => this.onSelf(p)), live.on("change", () => this.settle())];
     this.offs.push(live.on("change", () => this.confirmCell()), () => clearTimeout(this.cellTimer));
-    this.offs.push(live.on("widened", () => this.repeat()));
+    this.offs.push(live.on("withheld", () => this.repeat()));
     if (live.me.kept) this.offs.push(live.on("change", () => this.yieldToNewerTab()));
     // A hidden page gets no fixes, so it cannot tell whether the device moves.
     const onVisibility = () => this.following && (document.hidden ? this.pauseStills() : this.measure());
@@ -131,7 +131,7 @@ export class Pin {
     else if (!document.hidden && this.live.client.pending === 0) this.live.client.still();
   }
 
-  /** A wider share shows only from the next report on. This never starts tracking. */
+  /** A position from a restriction is shown only after the next report. This never starts tracking. */
   repeat() {
     const supplies = this.fix && !document.hidden && !this.otherDeviceLeads;
     if (!supplies) return;

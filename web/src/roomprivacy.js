@@ -6,20 +6,20 @@ import { Unconfirmed } from "./unconfirmed.js";
 /** @import { Live } from "./types.js" */
 
 /** @param {Live} live @param {Room} room */
-const seesMe = (live, room) => room.peers.get(live.me.user)?.lat !== undefined;
+const modeIn = ({ allowed }, { room }) => allowed?.rooms.get(room)?.mode;
 
-/** @param {Live} live @param {Room} room @param {boolean} on */
-const showPosition = (live, { room }, on) => live.awake().room("position", { room, on }).catch((e) => live.choices.report(e));
+/** @param {Live} live @param {Room} room */
+const seesMe = (live, room) => (modeIn(live, room) ?? "none") !== "none" && live.allowed?.position.state !== "none";
 
-/**
- * Whether the user's position is off in a room. If the room lacks one that the user shares, another device has turned it off.
- * @param {Live} live @param {Room} room @param {import("./pin.js").Pin} pin
- */
-export const isHidden = (live, room, pin) => !seesMe(live, room) && (room.hidden || (Boolean(pin.at) && !pin.stale && !live.ghost));
+/** @param {Live} live @param {string} room @param {boolean} on */
+export const showPosition = (live, room, on) => live.awake().room("position", { room, on }).catch((e) => live.choices.report(e));
+
+/** Whether the user's position is off in this room in particular. @param {Live} live @param {Room} room */
+export const isHidden = (live, room) => (modeIn(live, room) && !live.ghost ? modeIn(live, room) === "none" : room.hidden);
 
 /** @param {{live: Live, room: Room, hidden: boolean}} props */
 export function HideMe({ live, room, hidden }) {
-  return html`<button class="plain" id="room-hide" onClick=${() => showPosition(live, room, hidden)}>${hidden ? "Show me" : "Hide me"}<span class="hidden"> in this room</span></button>`;
+  return html`<button class="plain" id="room-hide" onClick=${() => showPosition(live, room.room, hidden)}>${hidden ? "Show me" : "Hide me"}<span class="hidden"> in this room</span></button>`;
 }
 
 /** Stays above the other tabs while a room can see the user. @param {{live: Live, onOpen: () => void}} props */
@@ -33,10 +33,10 @@ export function RoomsBar({ live, onOpen }) {
     document.getElementById("panel")?.focus();
     action();
   };
-  return html`<div class="bar" id="rooms-on"><span class="who"><span>${who} can see your location</span>
+  return html`<div class="bar" id="rooms-on"><span class="who"><span>${who} can see ${rooms.every((room) => modeIn(live, room) === "area") ? "your area" : "your location"}</span>
     <${Unconfirmed} live=${live} about=${(/** @type {{type: string}} */ { type }) => type === "room"} /></span>
     ${rooms.length > 1 ? html`<button class="plain" onClick=${press(onOpen)}>View<span class="hidden"> rooms</span></button>`
-      : html`<button class="plain" onClick=${press(() => showPosition(live, rooms[0], false))}>Hide me<span class="hidden"> in this room</span></button>`}</div>`;
+      : html`<button class="plain" onClick=${press(() => showPosition(live, rooms[0].room, false))}>Hide me<span class="hidden"> in this room</span></button>`}</div>`;
 }
 
 /** @param {{room: Room}} props */

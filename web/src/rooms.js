@@ -100,7 +100,7 @@ function Room({ live, pin, room, ask, selected, onSelect }) {
   // After a kick alone, the id in an old link would still admit other accounts to an open room.
   const kick = async (user) => (await act("kick", { user })) && revoke();
   const me = room.peers.get(live.client.user);
-  const hidden = isHidden(live, room, pin);
+  const hidden = isHidden(live, room);
   const control = (peer) => {
     if (peer === me) return html`<${HideMe} live=${live} room=${room} hidden=${hidden} />`;
     const { name } = live.peerLook(peer);

@@ -36,10 +36,9 @@ export function Sharing({ live, user }) {
   // An end that the server gave is by its clock. While offline, it can pass without a message.
   const end = wanted.until === share.until ? share.until - live.clockAhead : wanted.until;
   const until = hasEnd(wanted) && end > Date.now() ? wanted.until : 0;
-  const before = live.before.get(user) ?? (mode === "none" && !until ? share.then ?? "exact" : "none");
   const waits = live.choices.overdue.some((message) => isShare(message, user));
-  const all = live.shareWith("")?.mode;
-  const less = user && modes.findIndex(([m]) => m === all) > modes.findIndex(([m]) => m === share.mode);
+  const allowed = user && live.client.allowedFor(user)?.mode;
+  const less = modes.findIndex(([m]) => m === allowed) > modes.findIndex(([m]) => m === share.mode);
   const offered = modes.filter(([m]) => user || m !== "none"); // a switch hides from everyone
   const hiding = !user && mode === "none";
   const choose = (m) => {
@@ -47,13 +46,16 @@ export function Sharing({ live, user }) {
     const expired = hasEnd(wanted) && !until;
     const begins = m !== "none" && (expired ? then : mode) === "none";
     const optIn = begins ? optInEnd(live, user) : 0;
-    return optIn ? live.share(user, m, optIn, "none") : live.share(user, m, until, until ? then : undefined);
+    if (optIn) return live.share(user, m, optIn, "none");
+    const latest = live.wanted(user); // the page may not have been redrawn since the last tap
+    const afterwards = hasEnd(latest) && !expired ? live.shareTaps.afterMode(user, latest) : m;
+    return afterwards === m ? live.share(user, m) : live.share(user, m, latest.until, afterwards);
   };
   // For a while is a change from how it was, and it will be so again.
   const last = (ms) => {
-    const latest = live.wanted(user).mode; // the page may not have been redrawn since the user chose it
+    const { mode: latest, then: follows } = live.wanted(user); // the page may not have been redrawn since the user chose it
     if (!ms) return live.share(user, latest);
-    const afterwards = before === latest ? "none" : before;
+    const afterwards = live.shareTaps.afterDuration(user, { mode: latest, until, then: follows });
     // A share with a match that would barely outlast Discover is meant for the event, so Stop must end it.
     const optIn = optInEnd(live, user);
     const overshoot = live.now() + ms - optIn;
@@ -72,9 +74,9 @@ export function Sharing({ live, user }) {
         <select class="how-long" aria-label="Duration" value=${until ? "" : 0} onChange=${(e) => last(Number(e.currentTarget.value))}>${until > 0 && html`<option value="">Until ${live.discovery.clock(end + live.clockAhead)}</option>`}
           ${ends.map(([ms, label]) => html`<option key=${ms} value=${ms}>${label}</option>`)}</select>
         ${until > 0 && html`<select class="and-then" aria-label="Setting afterwards" value=${then} onChange=${(e) => live.share(user, live.wanted(user).mode, until, e.currentTarget.value)}>
-          ${modes.map(([m, label]) => html`<option key=${m} value=${m}>Then ${label.toLowerCase()}${m === before && m !== mode ? ", as before" : ""}</option>`)}</select>`}
+          ${modes.map(([m, label]) => html`<option key=${m} value=${m}>Then ${label.toLowerCase()}</option>`)}</select>`}
       </div>
-      <p class="sub">${waits && html`<span class="unconfirmed">Waiting. Last confirmed: ${label(share.mode)}.</span> `}${ending(live, share)} ${less && (all === "none" ? "You are currently hidden from everyone." : `Currently limited to ${label(all)} by your setting for everyone.`)}</p>
+      <p class="sub">${waits && html`<span class="unconfirmed">Waiting. Last confirmed: ${label(share.mode)}.</span> `}${ending(live, share)} ${less && (allowed === "none" ? "You are currently hidden from everyone." : `Currently limited to ${label(allowed)} by your setting for everyone.`)}</p>
     </fieldset>`;
 }
 

@@ -1,6 +1,5 @@
 // How my friends and I stand to each other, and in words when they were last seen.
 import { timeText } from "./days.js";
-import { reasonFor } from "./discovery.js";
 import { ago } from "./geo.js";
 import { isOffline } from "./places.js";
 import { load } from "./saved.js";
@@ -11,6 +10,8 @@ export const invitedEntry = "kith.invited";
 const dayMs = 86_400_000;
 /** After this long, a friend who was online out of range may no longer be, so the age is shown. */
 const currentMs = 120_000;
+/** After a lost connection or node, the server needs at most this long to find a friend again. */
+const returnMs = 15_000;
 
 /** When somebody was seen, as one says it: "25 min ago", "today, 18:40", "yesterday, 18:40", "12 May". */
 export function seen(at, now) {
@@ -33,7 +34,7 @@ function lastSeen(ms) {
 const left = { away: "elsewhere", stale: "offline", offline: "offline" };
 
 /**
- * How a friend stands to me now: {is, words}. is = near, far, elsewhere, offline, hidden (by
+ * How a friend stands to me now: {is, words}. is = near, far, reconnecting, elsewhere, offline, hidden (by
  * me), or ghost (I am one, and see nobody).
  */
 export function standing(live, { user, share, state, last_seen: last }) {
@@ -41,23 +42,24 @@ export function standing(live, { user, share, state, last_seen: last }) {
   const place = live.locate(user);
   if (isOffline(place)) return { is: "offline", words: lastSeen(live.now() - place.ts) };
   if (place) return { is: "far", words: "" };
-  if (share?.mode === "none") return { is: "hidden", words: "cannot see your location" };
+  if (share?.mode === "none") return { is: "hidden", words: "" };
   if (live.ghost) return { is: "ghost", words: "not shown while you hide" };
   const gone = live.gone.get(user);
+  const mayReturn = gone?.reason === "replaced" && (live.link.state !== "open" || live.now() - live.clockAhead - gone.at < returnMs);
+  if (mayReturn) return { is: "reconnecting", words: "waiting for their location" };
   const newer = gone && gone.at > live.readAt && left[gone.reason];
   const is = newer || (state === "live" || state === "idle" ? "elsewhere" : "offline");
-  const area = share?.mode === "area" ? " · sees only your area" : "";
   const age = live.now() - live.clockAhead - (newer ? gone.at : live.readAt);
-  if (is === "elsewhere") return { is, words: `online${age > currentMs ? ` ${ago(age)}` : ""}, not nearby${area}` };
-  if (gone?.reason === "stale" && newer) return { is, words: `no recent location${area}` };
+  if (is === "elsewhere") return { is, words: `online${age > currentMs ? ` ${ago(age)}` : ""}, not nearby` };
+  if (gone?.reason === "stale" && newer) return { is, words: "no recent location" };
   const at = newer ? gone.at + live.clockAhead : last;
-  if (!at && load(invitedEntry)?.[user] > live.now()) return { is, words: `invited${area}` };
-  return { is, words: (at ? `last seen ${seen(at, live.now())}` : "not seen recently") + area };
+  if (!at && load(invitedEntry)?.[user] > live.now()) return { is, words: "invited" };
+  return { is, words: at ? `last seen ${seen(at, live.now())}` : "not seen recently" };
 }
 
 /** My friends by how they stand to me, each group in the order in which one looks for them. */
 export function groups(live) {
-  const of = { near: [], far: [], elsewhere: [], offline: [], hidden: [], ghost: [] };
+  const of = { near: [], far: [], reconnecting: [], elsewhere: [], offline: [], hidden: [], ghost: [] };
   const add = (f) => {
     const { is, words } = standing(live, f);
     of[is].push({ ...f, is, words });
@@ -67,23 +69,6 @@ export function groups(live) {
   const byName = (a, b) => live.nameOf(a.user).localeCompare(live.nameOf(b.user));
   for (const group of [of.near, of.far]) group.sort((a, b) => (a.distance_m ?? 0) - (b.distance_m ?? 0) || (a.user < b.user ? -1 : 1));
   of.offline.sort((a, b) => (b.ts ?? 0) - (a.ts ?? 0) || (b.last_seen ?? 0) - (a.last_seen ?? 0) || byName(a, b));
-  for (const group of [of.elsewhere, of.hidden, of.ghost]) group.sort(byName);
+  for (const group of [of.reconnecting, of.elsewhere, of.hidden, of.ghost]) group.sort(byName);
   return of;
 }
-
-/** Who sees me, as the server says; without it nothing is known. Who is in a room with me need be no friend. */
-export function seenBy(live, pin) {
-  const { share } = live.mine;
-  if (live.me.guest) return "In a room as a guest";
-  if (live.link.state !== "open" || live.cutOff || !share) return live.pending > 0 ? waiting(live.pending) : "Not connected";
-  if (share.mode === "none") return "Your location is hidden";
-  if (!pin.at) return pin.server === undefined ? "Connected" : "You are not sharing a location";
-  if (pin.stale) return "Your last location is too old to share";
-  const { rooms, user } = live.client;
-  const shown = [...rooms.values()].filter((room) => Number.isFinite(room.peers.get(user)?.lat)).length;
-  const who = ["Friends", "Friends and your room"][shown] ?? `Friends and ${shown} rooms`;
-  const strangers = live.client.strangers?.on && reasonFor(live).listed ? "; strangers can see that you are nearby" : "";
-  return `${who} can see ${share.mode === "area" ? "only your area" : "your location"}${strangers}`;
-}
-
-const waiting = (n) => (n === 1 ? "1 update waiting to be sent" : `${n} updates waiting to be sent`);

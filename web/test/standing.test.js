@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { groups, seen, seenBy, standing } from "../src/standing.js";
+import { groups, seen, standing } from "../src/standing.js";
 
 const exact = { mode: "exact" };
 const none = { mode: "none" };
@@ -22,13 +22,13 @@ test("P2: each friend is there, with how they stand to me", () => {
   live.near.set("n", { user: "n", distance_m: 540 }).set("m", { user: "m", distance_m: 20 });
   const is = (f) => Object.values(standing(live, f)).join(": ");
   assert.equal(is(friend("n")), "near: ");
-  assert.equal(is(friend("h", { share: none, state: "live" })), "hidden: cannot see your location");
+  assert.equal(is(friend("h", { share: none, state: "live" })), "hidden: ");
   assert.equal(is(friend("a", { state: "live" })), "elsewhere: online, not nearby");
-  assert.equal(is(friend("o", { last_seen: now - 1_500_000, share: { mode: "area" } })), "offline: last seen 25 min ago · sees only your area");
+  assert.equal(is(friend("o", { last_seen: now - 1_500_000, share: { mode: "area" } })), "offline: last seen 25 min ago");
   assert.equal(is({ user: "just accepted", share: exact }), "offline: not seen recently");
   live.mine.friends = new Map([friend("h", { share: none }), friend("old", { last_seen: 1 }), friend("o", { last_seen: now }), friend("b", { state: "idle" }), friend("a", { state: "live" }), friend("n"), friend("m")].map((f) => [f.user, f]));
   const users = Object.fromEntries(Object.entries(groups(live)).map(([name, all]) => [name, all.map((f) => f.user)]));
-  assert.deepEqual(users, { near: ["m", "n"], far: [], elsewhere: ["a", "b"], offline: ["o", "old"], hidden: ["h"], ghost: [] });
+  assert.deepEqual(users, { near: ["m", "n"], far: [], reconnecting: [], elsewhere: ["a", "b"], offline: ["o", "old"], hidden: ["h"], ghost: [] });
   live.ghost = true;
   live.near.clear();
   assert.deepEqual(groups(live).ghost.map((f) => f.user), ["a", "b", "m", "n", "o", "old"]);
@@ -44,6 +44,11 @@ test("who has just left is where the view says, until the people are read anew",
   assert.equal(standing(live, friend("f", { state: "live" })).is, "elsewhere");
 });
 
+test("a friend who is missing from a new connection's view is not called out of range at once", () => {
+  const is = (state, age) => standing({ ...fake(), link: { state }, gone: new Map([["f", { reason: "replaced", at: now - age }]]) }, friend("f", { state: "live" })).is;
+  assert.deepEqual([is("open", 1000), is("waiting", 60_000), is("open", 60_000)], ["reconnecting", "reconnecting", "elsewhere"]);
+});
+
 test("a friend out of range is not called online long after the last news", () => {
   const live = { ...fake(), readAt: now - 600_000 };
   assert.equal(standing(live, friend("f", { state: "live" })).words, "online 10 min ago, not nearby");
@@ -54,29 +59,6 @@ test("when somebody was seen is said as people say it", () => {
   assert.equal(seen(now - 60_000 * 25, now), "25 min ago");
   assert.deepEqual([at(2026, 4, 20, 9), at(2026, 4, 19, 23, 50), at(2026, 4, 17, 8)], ["today …", "yesterday …", `${new Date(2026, 4, 17).toLocaleDateString([], { weekday: "long" })} …`]);
   assert.ok(!at(2026, 2, 1).includes("…"));
-});
-
-test("I read who sees me, also who is no friend", () => {
-  const live = { me: {}, mine: { share: exact }, link: { state: "open" }, client: { user: "me", rooms: new Map() } };
-  const pin = { at: { lat: 1, lng: 2 } };
-  const room = (me) => ({ peers: new Map([["me", me], ["other", { lat: 1 }]]) });
-  assert.equal(seenBy(live, pin), "Friends can see your location");
-  assert.equal(seenBy(live, { ...pin, stale: true }), "Your last location is too old to share");
-  live.client.rooms.set("hidden", room({}));
-  assert.equal(seenBy(live, pin), "Friends can see your location");
-  live.client.rooms.set("ride", room({ lat: 1 }));
-  assert.equal(seenBy(live, pin), "Friends and your room can see your location");
-  live.client.rooms.set("search", room({ lat: 1 }));
-  live.mine.share = { mode: "area" };
-  assert.equal(seenBy(live, pin), "Friends and 2 rooms can see only your area");
-  live.client.strangers = { on: true };
-  assert.match(seenBy(live, pin), /strangers can see that you are nearby/);
-  live.client.strangers = { on: true, status: "rough" };
-  assert.doesNotMatch(seenBy(live, pin), /strangers/);
-  live.client.strangers = { on: true, status: "limit" };
-  assert.match(seenBy(live, pin), /strangers can see/, "the limit restricts only looking");
-  live.mine.share = none;
-  assert.equal(seenBy(live, pin), "Your location is hidden");
 });
 
 test("a friend with a last known position is offline, and listed once", () => {
