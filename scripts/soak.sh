@@ -10,6 +10,7 @@ seeded=(
 	"KITH_WORLDS=500 $run ./actors/user -run '^TestU(1|6|14|15|19|26)_'"
 	"KITH_WORLDS=200 $run ./internal/node/worlds -run '^TestRoomWorlds'"
 	"KITH_WORLDS=25 $run ./node/scenarios -run '^TestForbiddenPositions$'"
+	"KITH_WORLDS=15 $run ./node/scenarios -run '^TestAllowedWorlds$'"
 	"KITH_WORLDS=25 $run ./node/scenarios -run '^TestIndirectLeaks$'"
 	"KITH_WORLDS=8 $run ./node/scenarios -run '^TestIndirectLeaksOnThreeNodes'"
 	"KITH_WORLDS=8 $run ./node/scenarios -run '^TestForbiddenPositionsOnThreeNodes'"

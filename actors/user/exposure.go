@@ -46,13 +46,17 @@ func (t *turn) positionFacts(to *device) *model.PositionFacts {
 	return p
 }
 
-// areaStale reports whether `area` friends wait for the next tick. A first area is made as soon as one is online.
+// areaStale reports whether `area` friends wait for the next tick.
 func (t *turn) areaStale() bool {
-	a := t.area
-	if a == nil || a.shown == nil {
+	switch a := t.area; {
+	case a == nil:
 		return false
+	// The first area is made when such a friend is online, which the answer must not reveal.
+	case a.beganStale:
+		return true
+	default:
+		return a.shown != nil && t.now >= t.areaStaleAt(a.heard, a.shown.Lasts)
 	}
-	return t.now >= model.StaleAt(t.areaHeard(a.heard), millis(t.cfg.StaleAfter), a.shown.Lasts)
 }
 
 // ownLimits omits the ends of other people's blocks, of which the user must not learn.

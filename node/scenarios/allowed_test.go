@@ -4,11 +4,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/testkit/sqlmeter"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
@@ -235,5 +238,76 @@ func TestAllowed_SplitsManyExceptions(t *testing.T) {
 		tw.wait(time.Second)
 		require.Len(t, laptop.all("allowed"), 3)
 		require.Equal(t, ann.newest, laptop.settled())
+	})
+}
+
+func TestAllowed_ListsMatchesWhileTheyGetAnything(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		q := newSquare(tw, "kim max cy")
+		kim := tw.watchAllowed("kim", "tablet")
+		q.matchKimAndMax()
+		require.Equal(t, []allowance{{User: "max", Mode: "area", Until: q.kimsShare().Until, Then: "none", Match: true}}, kim.settled().Exceptions)
+		kim.share(msg{"user": "max", "mode": "exact"})
+		require.Equal(t, []allowance{{User: "max", Mode: "exact", Match: true}}, kim.settled().Exceptions)
+		kim.share(msg{"mode": "none"})
+		require.Empty(t, kim.settled().Exceptions)
+	})
+}
+
+func TestAllowed_IsWithheldWhileAHideCannotBeStored(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start().befriend("ann", "bob")
+		ann := tw.watchAllowed("ann", "phone")
+		ann.at(0)
+		require.Equal(t, "current", ann.state())
+		free := tw.refuseChoices()
+		require.Equal(t, "error", ann.request(msg{"type": "share", "mode": "none"})["type"])
+		ann.at(10)
+		got := ann.settled()
+		require.Equal(t, "exact withheld", got.Friends.Mode+" "+got.Position.State)
+		free()
+		tw.wait(10 * time.Second)
+		require.Equal(t, "none", ann.settled().Friends.Mode)
+	})
+}
+
+func TestAllowed_CostsOneStatementPerChange(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		db := sqlmeter.Watch(t, filepath.Join(tw.cfg.Node.Data, "kith.db"))
+		tw.start().befriend("ann", "bob", "cat")
+		// The lowest of three counts leaves out periodic work.
+		statements := func(do func(round int)) int64 {
+			var counts [3]int64
+			for round := range counts {
+				tw.wait(2 * time.Second)
+				before := db.Statements.Load()
+				do(round)
+				tw.wait(time.Second)
+				counts[round] = db.Statements.Load() - before
+			}
+			return slices.Min(counts[:])
+		}
+		ann, bob := tw.watchAllowed("ann", "phone"), tw.user("bob")
+		tw.user("cat")
+		require.Zero(t, statements(func(round int) { tw.as("cat", anyNode).connect(fmt.Sprint("plain", round)) }))
+		require.EqualValues(t, 1, statements(func(round int) { tw.watchAllowed("cat", fmt.Sprint("asking", round)) }))
+
+		share := func(s *rawClient) func(int) {
+			return func(round int) { s.request(msg{"type": "share", "mode": "exact", "until": inMinutes(60 + round)}) }
+		}
+		require.Equal(t, statements(share(bob))+1, statements(share(ann.rawClient)))
+
+		ann.at(0).do("create", msg{"room": "hers"})
+		bob.at(0).do("create", msg{"room": "his"})
+		ann.settled()
+		frames := ann.frames
+		fix := func(s *rawClient) func(int) { return func(round int) { s.at(float64(round)) } }
+		require.Equal(t, statements(fix(bob)), statements(fix(ann.rawClient)))
+		pin := func(s *rawClient, room string) func(int) {
+			return func(int) { s.do("pin", msg{"room": room, "key": "door", "lat": 52.5, "lng": 13.4}) }
+		}
+		require.Equal(t, statements(pin(bob, "his")), statements(pin(ann.rawClient, "hers")))
+		ann.settled()
+		require.Equal(t, frames, ann.frames)
 	})
 }

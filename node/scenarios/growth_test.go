@@ -279,6 +279,9 @@ func friendsCrowd(g *growth, size int) []operation {
 		name: "alerts about all friends", parts: size,
 		do:   func(int) { require.Equal(g.t, size, choose(true)) },
 		undo: func() { require.Zero(g.t, choose(false)) },
+	}, {
+		name: "learning what she allows",
+		do:   func(int) { g.watchAllowed("alice", "tablet").await("allowed", nil) },
 	}}
 }
 

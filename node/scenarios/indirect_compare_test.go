@@ -19,6 +19,7 @@ import (
 type recording struct {
 	tw    *town
 	began time.Time
+	only  string // the type of the frames that sockets record; "" = all
 
 	mu       sync.Mutex
 	received []received
@@ -139,7 +140,9 @@ func (r *recording) listen(viewer string, connect msg) *recordedSocket {
 				_ = s.ws.Write(r.tw.t.Context(), websocket.MessageText, []byte(`{"type":"pong"}`))
 				continue
 			}
-			r.add(viewer+" socket", frame)
+			if r.only == "" || r.only == typeOf(string(frame)) {
+				r.add(viewer+" socket", frame)
+			}
 		}
 	}()
 	connect["type"] = "connect"

@@ -28,6 +28,7 @@ var leakChannels = map[string]string{
 	"recent arrival":      `bob GET /v1/me/arrivals.*"place"`,
 	"nearby friend":       `bob GET /v1/nearby.*"lat"`,
 	"OwnTracks friend":    `bob POST /owntracks.*"lat"`,
+	"own allowed frame":   `bob socket .*"type":"allowed"`,
 }
 
 // TestIndirectLeaks runs each seeded world twice. The second run moves the fixes that the viewers may

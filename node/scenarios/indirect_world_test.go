@@ -130,7 +130,7 @@ func (w *leakWorld) connectViewers() {
 			w.sockets[viewer] = w.listen(viewer, msg{"invite": w.link.secret})
 			continue
 		}
-		s := w.listen(viewer, msg{"token": w.tw.token(viewer), "radius_m": w.bobRadius})
+		s := w.listen(viewer, msg{"token": w.tw.token(viewer), "radius_m": w.bobRadius, "allowed": true})
 		w.sockets[viewer] = s
 		s.send(msg{"type": "room", "op": "join", "room": leakRoom})
 		if viewer == "bob" {

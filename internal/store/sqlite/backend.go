@@ -21,6 +21,7 @@ var dialect = sqlstore.Dialect{
 	RandomID:  "randomblob(16)",
 	JSONArray: "jsonb_each(?1)",
 	Among:     "IN (%s)",
+	IndexedBy: true,
 	Failed:    func(err error) bool { return primary(err) != 0 },
 }
 

@@ -25,7 +25,7 @@ func RunDatabase(t *testing.T, db store.Database) {
 		"Logins": testLogins, "ConcurrentLookups": testConcurrentLookups, "Lockouts": testLockouts, "SimilarUsers": testSimilarUsers,
 		"DroppedPoints": testDroppedPoints, "Greetings": testGreetings, "Conversations": testConversations, "TrackerHomes": testTrackerHomes, "PublicIDs": testPublicIDs,
 		"WebhookHeirs": testWebhookHeirs, "WebhookHeirsInACluster": testWebhookHeirsInACluster,
-		"HiddenLastKnown": testHiddenLastKnown, "DeletedFixes": testDeletedFixes,
+		"HiddenLastKnown": testHiddenLastKnown, "DeletedFixes": testDeletedFixes, "Rules": testRules,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, s.aged(t), db) })
 	}

@@ -10,6 +10,7 @@ import 'dart:math';
 import 'src/environment.dart';
 
 part 'src/account.dart';
+part 'src/allowed.dart';
 part 'src/api.dart';
 part 'src/backoff.dart';
 part 'src/choice.dart';

@@ -104,6 +104,33 @@ final Map<String, WorldTest> stateTests = {
     await w.say(room('peer', {'v': 8, 'peer': bob}));
     same(rooms.joined['r']?.absent.length, 0);
   },
+  'allowed is the last whole frame of the connection': (w) async {
+    final client = w.create(allowed: true);
+    final told = <Allowed?>[];
+    client.allowedChanges.listen(told.add);
+    await w.accept();
+    same(w.socket.frames.first['allowed'], true);
+    const bob = {'user': 'bob', 'mode': 'area', 'match': true}, ride = {'room': 'ride', 'mode': 'none'};
+    await w.say({
+      'type': 'allowed',
+      'more': true,
+      'exceptions': [bob],
+    });
+    same(client.allowed, null);
+    await w.say({
+      'type': 'allowed',
+      'friends': {'mode': 'exact', 'until': 1790000000000, 'then': 'area'},
+      'rooms': [ride],
+      'position': {'state': 'current', 'device': 'phone', 'this_device': true},
+    });
+    final allowed = client.allowed!;
+    same([allowed.forFriend('bob').mode, allowed.forFriend('max').then], [ShareMode.area, ShareMode.area]);
+    same(allowed.matches, ['bob']);
+    same([allowed.rooms['ride']?.mode, allowed.position], [ShareMode.none, PositionState.current]);
+    await w.hangUp();
+    same(client.allowed, null);
+    same(told, [allowed, null]);
+  },
   'short events remove the messages of one author, and edit the room': (w) async {
     final rooms = w.create().rooms;
     await w.accept();

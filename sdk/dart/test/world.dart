@@ -145,13 +145,14 @@ final class World extends Environment {
   }
 
   /// Creates the client. With [stored], it has a queue file of that user.
-  KithClient create({TokenSource? token, String? stored, int capacity = 10000, double? radius}) {
+  KithClient create({TokenSource? token, String? stored, int capacity = 10000, double? radius, bool allowed = false}) {
     client = KithClient(
       url: Uri.parse('https://kith.test/base/'),
       token: token ?? (_) => jwt(stored ?? 'alice'),
       queue: stored == null ? null : (path: file.path, user: stored),
       capacity: capacity,
       radius: radius,
+      allowed: allowed,
       environment: this,
     );
     client.events.listen(events.add);

@@ -68,6 +68,10 @@ type Options struct {
 	// OnChoice reports each change of Choices. Its calls are made one at a time and in order, but
 	// also by the method that caused the change, so they can overlap those of the other handlers.
 	OnChoice func(Choice)
+
+	// OnAllowed gets what the user allows others to see, after each connect and on change. It gets nil
+	// when the connection ends. Without this handler, the client does not ask the server.
+	OnAllowed func(*Allowed)
 }
 
 // Stats counts what a Client has done.
@@ -140,6 +144,7 @@ type Client struct {
 
 	far        map[string]FarFriend
 	watchesFar bool
+	allowed    *Allowed
 
 	background      bool
 	helloBackground bool      // what the last connect said of it

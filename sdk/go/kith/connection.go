@@ -83,6 +83,7 @@ func (c *Client) connection(ctx, asking context.Context) (worked bool, err error
 	}
 	err = s.run(ctx)
 	c.hangUp()
+	c.forgetAllowed()
 	if _, closed := judge(err); !s.worked && closed == nil {
 		c.abandonedAt = time.Now()
 	}
@@ -118,6 +119,8 @@ type socket struct {
 	urgent   chan []byte             // pongs and tokens
 	ready    chan struct{}           // closed by the first `connected`
 	drop     context.CancelCauseFunc // ends the connection without a goodbye
+
+	exceptions []allowedEntry // of the `allowed` frames with `more`
 }
 
 // run ends when the connection does. The end of ctx says goodbye first: a read
@@ -310,6 +313,8 @@ func (s *socket) frame(ctx context.Context, text []byte) error {
 		return s.onRoom(text)
 	case "self":
 		return decode(text, func(m selfFrame) { invoke(s.client.opt.OnSelf, m.Position) })
+	case "allowed":
+		return decode(text, s.onAllowed)
 	case "me":
 		return s.onMe(text)
 	case "ack":

@@ -191,6 +191,9 @@ func (c *Client) hello(token string) map[string]any {
 	if c.opt.OnSelf != nil {
 		hello["self"] = true
 	}
+	if c.opt.OnAllowed != nil {
+		hello["allowed"] = true
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.helloBackground = c.background; c.background {

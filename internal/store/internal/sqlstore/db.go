@@ -85,6 +85,7 @@ type Dialect struct {
 	Arrays    bool   // it has PostgreSQL's arrays and unnest
 	Lateral   bool   // it has LATERAL joins
 	Sequences bool   // it has nextval
+	IndexedBy bool   // a query can name its index
 
 	FriendLists bool // it keeps a derived list of each user's friends
 	Owners      bool // writes with different owners run side by side, and their Tx is a SharedTx

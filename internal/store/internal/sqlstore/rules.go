@@ -19,7 +19,11 @@ const (
 // selectRules is one statement, so that all rules are of one state. The index friendship_restricted keeps
 // its cost independent of the number of friends.
 func (db *DB) selectRules() string {
-	special := `SELECT friend FROM friendship WHERE user = ?1 AND (mode <> 0 OR until <> 0)
+	restricted := "friendship"
+	if db.dialect.IndexedBy { // SQLite would walk the primary key
+		restricted += " INDEXED BY friendship_restricted"
+	}
+	special := "SELECT friend FROM " + restricted + ` WHERE user = ?1 AND (mode <> 0 OR until <> 0)
 		UNION SELECT other FROM choice WHERE user = ?1 AND ` + IsLift + " UNION " + selectMatches("?1")
 	return `SELECT 0, id, '', mode, until, then_mode, false FROM user WHERE id = ?1
 		UNION ALL SELECT 1, f.friend, coalesce((SELECT public FROM user WHERE id = f.friend), ''), f.mode, f.until, f.then_mode, f.friend IN (` + selectMatches("?1") + `)

@@ -17,6 +17,7 @@ final class KithClient {
     double? radius,
     int capacity = 10000,
     bool stills = true,
+    bool allowed = false,
     Duration ping = const Duration(minutes: 5),
     Duration ackDelay = const Duration(seconds: 1),
     Environment environment = const Environment(),
@@ -25,7 +26,11 @@ final class KithClient {
     if (capacity < 1) throw ArgumentError('capacity must be at least 1');
     if (ping.inMilliseconds < 1) throw ArgumentError('ping must be positive');
     RangeError.checkValueInInterval(ackDelay.inMilliseconds, 0, 30000, 'ackDelay');
-    _settings = {'ping_s': ping.inMilliseconds / 1000, 'ack_delay_ms': ackDelay.inMilliseconds};
+    _settings = {
+      'ping_s': ping.inMilliseconds / 1000,
+      'ack_delay_ms': ackDelay.inMilliseconds,
+      if (allowed) 'allowed': true,
+    };
     _session = _Session(environment, _socketUrl(url), token, invite, queue?.user, this);
     _session.radius = _checkRadius(radius);
     _store = _Store(queue, device, _session.clock, capacity, _onStorageFailure, takeOver: true)..fixes.trim();
@@ -42,6 +47,7 @@ final class KithClient {
   late final _Outbox _outbox = _Outbox(_session, _store.choices, _onChoiceSettled, _sendReady);
   late final _fallback = _Fallback(this);
   late final _account = _Account(_session);
+  late final _allowed = _AllowedState(_session);
   late final _api = _Api(_session);
   late final _near = _View(_events.add, far: false), _far = _View(_events.add, far: true);
   Strangers _strangers = Strangers._(const {'status': 'off'}, null);
@@ -79,6 +85,12 @@ final class KithClient {
 
   /// How the user shares with everyone; null before the first connection.
   Share? get sharing => _account.sharing;
+
+  /// With the option `allowed`, what the user allows others to see; null until the current connection has told it.
+  Allowed? get allowed => _allowed.now;
+
+  /// Each new value of [allowed], as a broadcast stream.
+  Stream<Allowed?> get allowedChanges => _allowed.changes.stream;
 
   /// Names and colours by user, including the user's own. Each arrives before its user is first shown.
   Map<String, Profile> get profiles => UnmodifiableMapView(_account.profiles);
@@ -403,6 +415,8 @@ final class KithClient {
         rooms._onFrame(frame);
       case 'me' || 'people':
         _account.apply(frame);
+      case 'allowed':
+        _allowed.apply(frame);
       case 'strangers':
         _strangers = Strangers._(frame, _strangers);
         _session.clock.noteServerTime(_strangers.until);

@@ -290,6 +290,7 @@ final class _Session {
     if (connection case final ended?) clock.doubt(ended.heardAt);
     connection?.close();
     connection = _connectedAt = null;
+    _client._allowed.forget();
     requests.interrupt(all: forGood);
     _client._reporter.onDisconnect(forGood: forGood);
   }
