@@ -116,7 +116,7 @@ export class KithClient extends Commands {
         this.#outbox.restore(contents.choices);
         this.#reporter.flush();
       },
-      unreadable: () => this.#outbox.unreadable(),
+      release: () => this.#outbox.release(),
       failed: (error) => this.#emit("error", error),
     });
     this.#outbox = new Outbox({

@@ -150,8 +150,8 @@ export class Outbox {
     this.#advance();
   }
 
-  /** The storage cannot be read: requests no longer wait for it. */
-  unreadable() {
+  /** Requests no longer wait for the stored choices. */
+  release() {
     this.#loading = false;
     this.#advance();
   }

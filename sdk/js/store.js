@@ -15,11 +15,12 @@ import { Queues, UNKNOWN } from "./owner.js";
  * @property {number} limit Milliseconds after which the storage counts as failed.
  * @property {() => boolean} running
  * @property {(contents: Contents & {gone: Set<number>}, first: boolean) => void} loaded
- * @property {() => void} unreadable The first read has failed. It is repeated.
+ * @property {() => void} release Requests need not wait for the first read, which continues or is repeated.
  * @property {(error: KithError) => void} failed
  */
 
 const RETRY_MS = 2_000;
+const LISTED_MS = 1_000; // how long requests wait behind a listed choice that cannot be read
 
 export class Store {
   journal;
@@ -90,7 +91,18 @@ export class Store {
   identify(user) {
     this.#user = user;
     this.journal.writeFor(undefined);
-    void this.load();
+    this.#releaseEarly(this.load());
+  }
+
+  /**
+   * A frozen tab may lock the storage, and an SOS or a hide must not wait for that tab.
+   * @param {Promise<unknown>} read The first one.
+   */
+  #releaseEarly(read) {
+    const { clock, release } = this.#opt;
+    const waits = this.choiceWaits;
+    if (waits === false) release();
+    else if (waits) within(read, LISTED_MS, clock, "the storage").catch(release);
   }
 
   /** Repeats a read or write that failed while the client was closed. */
@@ -108,7 +120,7 @@ export class Store {
   async load() {
     const user = this.#user;
     if (user === undefined || this.#erased) return false;
-    const { clock, limit, running, unreadable } = this.#opt;
+    const { clock, limit, running, release } = this.#opt;
     clock.clearTimeout(this.#timer);
     try {
       // A read that hangs is not queued again.
@@ -121,7 +133,7 @@ export class Store {
       if (this.#loaded) return false;
       clock.clearTimeout(this.#timer);
       if (running()) this.#timer = clock.setTimeout(() => void this.load(), RETRY_MS);
-      unreadable();
+      release();
       return false;
     }
   }

@@ -81,6 +81,25 @@ test("an SOS has a position although IndexedDB never answers, also after a recon
   assert.deepEqual(await types(w), ["fix"]);
 });
 
+test("an SOS or a hide does not wait for a database that another tab has locked", async (t) => {
+  browser(t).hangs = true;
+  const w = await tab();
+  follow(w.client.sos(true));
+  follow(w.client.share({ mode: "none" }));
+  assert.deepEqual(await types(w), ["sos", "share"]);
+});
+
+test("an SOS waits one second for a listed choice in a locked database", async (t) => {
+  const indexedDB = browser(t);
+  await indexedDBStorage().saveChoices("alice", "default", { put: [HIDE], remove: [] });
+  indexedDB.hangs = true;
+  const w = await tab();
+  follow(w.client.sos(true));
+  assert.deepEqual(await types(w), []);
+  await pass(w, 1);
+  assert.deepEqual(await types(w), ["sos"]);
+});
+
 test("a stored hide holds fixes back while IndexedDB hangs, and is sent once it can be opened again", async (t) => {
   const indexedDB = browser(t);
   await indexedDBStorage().saveChoices("alice", "default", { put: [HIDE], remove: [] });
