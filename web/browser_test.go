@@ -231,6 +231,7 @@ func (b *browser) beAt(origin, user string, lat, lng float64, actions ...step) *
 	b.t.Helper()
 	b.grantLocation(origin)
 	tb := b.follows(origin, token(user, time.Hour), append(actions, place(lat, lng, 10))...)
+	// Tracking is on, in the form in which release 0.11 stored that.
 	eval[bool](tb, fmt.Sprintf(`(sessionStorage.setItem("kith.follow", %q), document.querySelector("#is-this-you :last-child").click(), true)`, user))
 	tb.until("is connected and knows who is near", connected+` && document.querySelector("#my-pin") && document.querySelector("#said").textContent`)
 	tb.source("this browser")

@@ -29,4 +29,6 @@
 //	W11 Wherever the page asks for a position, it says whether the server stores a track.
 //	W12 Each control measures at least 44 px, and none is covered or cut off, from a width
 //	    of 320 px and with text at 200 %.
+//	W13 A person's tabs share one store (src/personal.js) and one connection, which a
+//	    visible tab has if there is one (src/handover.js). Only that tab reports.
 package web

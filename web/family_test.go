@@ -137,7 +137,7 @@ func TestFamily_FromTheSelfHostingGuide(t *testing.T) {
 		tb := tabs[p.user]
 		tb.is(p.name)
 		// Chromium writes localStorage lazily, and this test quits within seconds.
-		if !eval[bool](tb, `"kith.follow" in localStorage`) {
+		if !eval[bool](tb, tracks(p.user)) {
 			t.Logf("Chromium did not save %s's choice to share", p.user)
 			tb.button("Use my location")
 		}

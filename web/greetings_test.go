@@ -151,7 +151,7 @@ func TestGreetings_AttendeesTalkMatchLeaveAndReport(t *testing.T) {
 	}
 	carl.b.whileDown(func() { // the page logs its refused calls
 		n.operate("user", "suspend", "carl")
-		carl.has(".who-card", "has been signed out")
+		carl.has("h1", "This account is suspended")
 		require.NoError(t, chromedp.Cancel(carl.ctx))
 	})
 

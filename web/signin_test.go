@@ -85,17 +85,37 @@ func TestSignIn_APastedTokenCanOutlastTheTab(t *testing.T) {
 	tb.button("Use my location")
 	tb.source("this browser")
 
-	newer := b.open(n.url, place(homeLat, homeLng, 10))
-	newer.is("anna")
-	newer.click("#tab-me")
-	newer.button("Stop using my location")
-	tb.until("has learned of that", `!localStorage.getItem("kith.follow")`)
-	tb.button("Reconnect")
+	tb.close()
+	tb = b.open(n.url, place(homeLat, homeLng, 10))
 	tb.is("anna")
-	tb.has(`[aria-pressed="false"]`, "Use my location")
+	tb.click("#tab-me")
+	tb.has(`[aria-pressed="true"]`, "Stop using my location")
 
 	tb.button("Sign out")
 	tb.has("#token", "")
 	tb.run(chromedp.Reload())
 	tb.has("#token", "")
+}
+
+func TestSignIn_ASuspensionIsNamedAndKeepsTheSignIn(t *testing.T) {
+	n := serve(t)
+	b := openBrowser(t, n.url)
+	const suspension, says = "/v1/users/anna/suspension", "This account is suspended"
+	tb := b.open(n.invite("anna"), phone)
+	tb.click("#sign-in")
+	tb.is("anna")
+	b.whileDown(func() { // the 403 is logged to the console
+		n.call(http.MethodPut, suspension, apiKey, nil)
+		tb.has("h1", says)
+		tb.review("suspended")
+		b.signIn(n.url, "anna").has("h1", says) // with a token
+		tb.run(chromedp.Reload())
+		tb.has("h1", says)
+		eval[bool](tb, `(localStorage.clear(), true)`) // the cookie remains
+		tb.run(chromedp.Reload())
+		tb.has("h1", says)
+		n.call(http.MethodDelete, suspension, apiKey, nil)
+		tb.run(chromedp.Reload())
+		tb.is("anna")
+	})
 }

@@ -2,6 +2,7 @@
 // everybody else comes in as a guest, with a name and without an account. A limited invite has no ID.
 import { useLayoutEffect, useState } from "preact/hooks";
 import { html } from "./html.js";
+import { personalOf } from "./personal.js";
 import { load, save } from "./saved.js";
 import { followSecret } from "./followsecret.js";
 import { dropInvite } from "./session.js";
@@ -12,6 +13,12 @@ const mostSaved = 20;
 
 /** The guests that this browser has been, oldest first: {invite, room, user, name, token}. */
 const savedGuests = () => [load(savedKey)].flat().filter((guest) => typeof guest?.token === "string");
+
+function saveGuest(guest) {
+  const all = [...savedGuests(), guest];
+  for (const { user } of all.slice(0, -mostSaved)) personalOf(user).clear();
+  save(savedKey, all.slice(-mostSaved));
+}
 
 /** The guest who entered by this link or another one to its room, or null. link stays set until the server accepts the token. */
 export function returningGuest(link) {
@@ -46,7 +53,7 @@ export const guestOf = (invite, name) => ({ guest: true, user: "", name: name ||
 export function welcome(me, { user, token, room }) {
   if (!me.guest) return;
   if (me.token.invite || me.link) dropInvite("invite");
-  if (me.token.invite) save(savedKey, [...savedGuests(), { invite: me.token.invite, room, user, name: me.name, token }].slice(-mostSaved));
+  if (me.token.invite) saveGuest({ invite: me.token.invite, room, user, name: me.name, token });
   Object.assign(me, { user, token, link: undefined });
   sessionStorage.setItem(key, JSON.stringify({ name: me.name, token, user }));
 }

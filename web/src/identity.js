@@ -3,10 +3,8 @@
 // once the person has agreed to it: with somebody else's token this person's next
 // places would go to that other account. docs/design/privacy.md has the reasons.
 import { config } from "./config.js";
-import { load, save } from "./saved.js";
 
 const key = "kith.me";
-const followKey = "kith.follow";
 
 /** For so long the page waits for a node that has just been started, ms. */
 const patience = 15_000;
@@ -75,12 +73,3 @@ export const remember = (token) => sessionStorage.setItem(key, token);
 export const forget = () => sessionStorage.removeItem(key);
 
 const place = (p) => (p && Number.isFinite(p.lat) && Number.isFinite(p.lng) ? { lat: p.lat, lng: p.lng } : null);
-
-/** Whether geolocation was on before a reload; kept = the sign-in outlasts the tab, and so does this. */
-export const wasFollowing = (user, kept) => (kept ? load(followKey) : sessionStorage.getItem(followKey)) === user;
-
-export function keepFollowing(user, on, kept) {
-  if (kept) save(followKey, on ? user : null);
-  else if (on) sessionStorage.setItem(followKey, user);
-  else sessionStorage.removeItem(followKey);
-}

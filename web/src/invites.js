@@ -99,7 +99,7 @@ function Link({ live, invite: { url, qr, expires, user }, title, onDone, childre
 }
 
 /** Holds the creation time of the newest browser that the user has seen announced here. */
-const seenEntry = "kith.browsers-seen";
+const seenEntry = "browsersSeen";
 
 /**
  * Names the browsers that have signed in after this one, until the user dismisses them. It reads the
@@ -111,7 +111,7 @@ export function NewBrowsers({ live, onReview }) {
   const read = async () => {
     /** @type {{devices: Device[]}} */
     const { devices } = await (await live.call("GET", "me/devices")).json();
-    const since = Math.max(devices.find(({ current }) => current)?.created ?? Infinity, load(seenEntry) ?? 0);
+    const since = Math.max(devices.find(({ current }) => current)?.created ?? Infinity, live.personal.get(seenEntry) ?? 0);
     setAdded(devices.filter(({ kind, created }) => kind === "browser" && created > since));
   };
   useEffect(() => {
@@ -124,7 +124,7 @@ export function NewBrowsers({ live, onReview }) {
   const newest = added.at(-1);
   if (!newest) return null;
   const dismiss = () => {
-    save(seenEntry, newest.created);
+    live.personal.set(seenEntry, newest.created);
     setAdded([]);
     document.getElementById("panel")?.focus(); // the pressed button disappears
   };

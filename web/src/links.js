@@ -4,6 +4,7 @@ import { APIError } from "./api.js";
 import { publicLink } from "./config.js";
 import { Copyable, useRequest } from "./controls.js";
 import { html } from "./html.js";
+import { addressOf, forgetAddress, keepAddress } from "./linkaddresses.js";
 import "./links.css";
 
 /** @import { FollowLink } from "../../sdk/js/kith.js" */
@@ -11,8 +12,6 @@ import "./links.css";
 
 /** How often the viewers of active links are counted. */
 const pollMs = 10_000;
-/** The close code of a tab whose connection another tab has taken. It is told of no change. */
-const replaced = 4003;
 const hourS = 3600;
 /** @type {[number, string][]} */
 const lifetimes = [[hourS / 4, "15 minutes"], [hourS, "1 hour"], [8 * hourS, "8 hours"], [24 * hourS, "24 hours"], [168 * hourS, "7 days"]];
@@ -44,13 +43,13 @@ function useLinks(live) {
     setAll(change);
     read();
   };
-  const active = all.filter(({ until }) => until > live.now());
+  const active = all.filter(({ until }) => until > live.now()).map((link) => ({ ...link, name: link.name || "Unnamed link" }));
   const online = live.link.state === "open";
   useEffect(() => {
     if (online) read();
     return live.client.on("links", read);
   }, [live.client, online]);
-  const polls = online ? active.length > 0 || failed : live.link.code === replaced;
+  const polls = online ? active.length > 0 || failed : live.replaced; // a replaced tab is told of no change
   useEffect(() => {
     if (!polls) return;
     const timer = setInterval(() => document.hidden || read(), pollMs);
@@ -69,22 +68,29 @@ async function share(url) {
   }
 }
 
+/** The first numbered name that no link has. @param {FollowLink[]} links */
+function freeName(links) {
+  let n = 1;
+  while (links.some(({ name }) => name === `Link ${n}`)) n++;
+  return `Link ${n}`;
+}
+
 /** Returns the button for the map, the bar for the panel, the active links and the function that ends one. @param {Live} live */
 export function useFollowLinks(live) {
   const { active, apply } = useLinks(live);
-  const [urls, setURLs] = useState(/** @type {Record<string, string>} */ ({})); // the server cannot repeat them
   const [open, setOpen] = useState(false);
   const { run, busy, error } = useRequest();
   const unended = useRef(/** @type {Set<string>} */ (new Set())); // the links that the user has ended without reaching the server
-  /** @param {number} for_s */
-  const create = (for_s) => busy || run(async () => {
-    const answer = await live.call("POST", "me/links", { body: { for_s } }).catch((e) => {
+  /** @param {number} for_s @param {string} [typed] */
+  const create = (for_s, typed) => busy || run(async () => {
+    const name = typed || freeName(active);
+    const answer = await live.call("POST", "me/links", { body: { for_s, name } }).catch((e) => {
       setOpen(true);
       throw e;
     });
     const { id, url, until } = await answer.json();
-    setURLs((known) => ({ ...known, [id]: publicLink(url) }));
-    apply((all) => [...all.filter((link) => link.id !== id), { id, name: "", until, watching: 0 }]);
+    keepAddress(live, { id, url: publicLink(url), until });
+    apply((all) => [...all.filter((link) => link.id !== id), { id, name, until, watching: 0 }]);
     share(publicLink(url)).then((shared) => shared || setOpen(true));
   });
   /** @param {string} id */
@@ -96,6 +102,7 @@ export function useFollowLinks(live) {
       throw new Error(`The link is still active. ${e.message}`);
     });
     unended.current.delete(id);
+    forgetAddress(live, id);
     apply((all) => all.filter((link) => link.id !== id));
     live.emit("say", "The link has ended.");
     if (active.length === 1) setOpen(false);
@@ -107,7 +114,7 @@ export function useFollowLinks(live) {
   }, [online]);
   const button = !live.me.guest && html`<button class="float share-link" id="share-link" onClick=${() => create(hourS)}>
       <svg viewBox="0 0 24 24" aria-hidden="true"><path d="M12 15V3M8 7l4-4 4 4M7 11H5v10h14V11h-2" /></svg>Share a 1-hour link<span class="hidden"> to your live location</span></button>
-    ${open && html`<${List} live=${live} links=${active} urls=${urls} error=${error} onCreate=${create} onEnd=${end} onClose=${() => setOpen(false)} />`}`;
+    ${open && html`<${List} live=${live} links=${active} error=${error} onCreate=${create} onEnd=${end} onClose=${() => setOpen(false)} />`}`;
   return { active, end, button, bar: active.length > 0 && html`<${Bar} live=${live} links=${active} onOpen=${() => setOpen(true)} onEnd=${end} />` };
 }
 
@@ -134,25 +141,40 @@ const audience = {
 };
 
 /**
- * @param {{live: Live, links: FollowLink[], urls: Record<string, string>, error: string,
- *   onCreate: (seconds: number) => void, onEnd: (id: string) => void, onClose: () => void}} props
+ * @param {{live: Live, links: FollowLink[], error: string,
+ *   onCreate: (seconds: number, name: string) => void, onEnd: (id: string) => void, onClose: () => void}} props
  */
-function List({ live, links, urls, error, onCreate, onEnd, onClose }) {
+function List({ live, links, error, onCreate, onEnd, onClose }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const [seconds, setSeconds] = useState(8 * hourS);
+  const [name, setName] = useState("");
   useLayoutEffect(() => dialog.current?.showModal(), []);
+  /** @param {Event} event */
+  const submit = (event) => {
+    event.preventDefault();
+    onCreate(seconds, name.trim());
+    setName("");
+  };
   return html`<dialog ref=${dialog} id="links" class="stack" aria-labelledby="links-title" onClose=${onClose}>
     <h2 id="links-title">Your live links</h2>
     <p class="sub">${audience[live.mine.share?.mode ?? "exact"]}</p>
     <p class="wrong" role="alert">${error}</p>
-    <ul class="stack">${links.toReversed().map((link) => html`<li class="stack" key=${link.id} data-link=${link.id}>
-      ${urls[link.id] && html`<${Copyable} label="Link" value=${urls[link.id]} />`}
-      <div class="copyable"><span class="who">${link.name && html`<bdi class="name">${link.name}</bdi>`}<span class="sub">${facts(live, [link])}</span></span>
-        ${urls[link.id] && "share" in navigator && html`<button class="plain" onClick=${() => share(urls[link.id])}>Share</button>`}
-        <button class="danger" onClick=${() => onEnd(link.id)}>End link</button></div></li>`)}</ul>
-    <div class="inline"><select id="link-lifetime" aria-label="Duration of a new link" value=${seconds} onChange=${(/** @type {FieldEvent} */ e) => setSeconds(Number(e.currentTarget.value))}>
-      ${lifetimes.map(([s, label]) => html`<option key=${s} value=${s}>For ${label}</option>`)}</select>
-      <button class="plain" id="link-new" onClick=${() => onCreate(seconds)}>New link</button></div>
+    <ul class="stack">${links.toReversed().map((link) => html`<${Entry} key=${link.id} live=${live} link=${link} onEnd=${onEnd} />`)}</ul>
+    <form class="field" onSubmit=${submit}><label for="link-name">Name of a new link (only you see it)</label>
+      <input id="link-name" maxlength="64" autocomplete="off" placeholder=${freeName(links)} value=${name} onInput=${(/** @type {FieldEvent} */ e) => setName(e.currentTarget.value)} />
+      <div class="inline"><select id="link-lifetime" aria-label="Duration of a new link" value=${seconds} onChange=${(/** @type {FieldEvent} */ e) => setSeconds(Number(e.currentTarget.value))}>
+        ${lifetimes.map(([s, label]) => html`<option key=${s} value=${s}>For ${label}</option>`)}</select>
+        <button class="plain" id="link-new">New link</button></div></form>
     <div class="buttons"><button class="primary" id="links-done" onClick=${() => dialog.current?.close()}>Done</button></div>
   </dialog>`;
+}
+
+/** @param {{live: Live, link: FollowLink, onEnd: (id: string) => void}} props */
+function Entry({ live, link, onEnd }) {
+  const url = addressOf(live, link.id);
+  return html`<li class="stack" data-link=${link.id}>
+    <span class="who"><bdi class="name">${link.name}</bdi><span class="sub">${facts(live, [link])}</span></span>
+    ${url ? html`<${Copyable} label="Link" value=${url} />` : html`<p class="sub">This browser does not have its address. To pass it on, create a new link.</p>`}
+    <div class="buttons">${url && "share" in navigator && html`<button class="plain" onClick=${() => share(url)}>Share</button>`}
+      <button class="danger" onClick=${() => onEnd(link.id)}>End link<span class="hidden"> ${link.name}</span></button></div></li>`;
 }

@@ -8,13 +8,13 @@ import { Greetings } from "./greetings.js";
 import { personas, remember } from "./identity.js";
 import { socketURL } from "./config.js";
 import { welcome } from "./guest.js";
+import { Handover } from "./handover.js";
 import { look } from "./look.js";
 import { paced } from "./paced.js";
-import { Personal } from "./personal.js";
+import { personalOf } from "./personal.js";
 import { Places } from "./places.js";
 import { keep } from "./session.js";
 import { ShareTaps } from "./sharetaps.js";
-import { TabLock } from "./tablock.js";
 import { Unsent } from "./unsent.js";
 import { Visits } from "./visits.js";
 
@@ -33,14 +33,22 @@ const freshMs = 1600;
 
 /** The close code for a connection that another tab has taken over. */
 const replaced = 4003;
+/** The close code for a client that the page itself has closed. */
+const closedHere = 1000;
 
 const roomEnds = { kicked: "The owner removed you from the room.", closed: "The owner ended the room.", ended: "The room has ended.", too_many: "The room is full." };
 const roomFull = "One of your rooms is full. You will enter it when someone leaves or goes offline.";
 
+/** A tab that closes its client to delete the account stays the holder, because a new login could create the account again. */
+function roleOf(state, code) {
+  if (state !== "closed" || code === closedHere) return "holder";
+  return code === replaced ? "replaced" : "out";
+}
+
 export class Live {
   constructor(me) {
     this.me = me;
-    this.personal = new Personal(me.user);
+    this.personal = personalOf(me.user);
     this.savedNames = new Map(this.personal.get("names")); // of those in waiting choices, for a page that starts offline
     this.link = { state: "idle", code: 0, reason: "", retryAt: 0, last: null, failing: false };
     this.wasOpen = false;
@@ -71,11 +79,9 @@ export class Live {
     this.fullRooms = new Set(); // the ids of the rooms in which the user waits for a seat
     this.onVisibility = () => {
       this.client.setBackground(document.hidden);
-      if (document.hidden) return;
-      if (!navigator.locks) this.reopenIfReplaced();
-      this.lookAgain();
+      if (!document.hidden) this.lookAgain();
     };
-    this.tabLock = new TabLock(me.user, () => this.reopenIfReplaced());
+    this.handover = new Handover(me, () => this.takeOver());
     document.addEventListener("visibilitychange", this.onVisibility);
     this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set(), choice: new Set(), signedIn: new Set(), withheld: new Set() };
     this.discovery = new Discovery(this);
@@ -140,8 +146,13 @@ export class Live {
     this.onView({ full: true, entered: [], updated: [], gone }); // the new view is empty
   }
 
-  reopenIfReplaced() {
-    if (this.link.state === "closed" && this.link.code === replaced) this.reopen();
+  /** Whether another tab has taken the connection. */
+  get replaced() {
+    return this.link.state === "closed" && this.link.code === replaced;
+  }
+
+  takeOver() {
+    if (this.replaced) this.reopen();
   }
 
   /** The client for a protective choice. It reconnects first if another tab has taken the connection. @returns {KithClient} */
@@ -161,7 +172,7 @@ export class Live {
     document.removeEventListener("visibilitychange", this.onVisibility);
     this.lookAround = () => {};
     this.visits.shut();
-    this.tabLock.release();
+    this.handover.shut();
     this.hangUp();
   }
 
@@ -275,12 +286,13 @@ export class Live {
     const last = tells ? { code, reason, at: Date.now() } : this.link.last;
     const failing = state === "waiting" ? !this.wasOpen : state === "connecting" && this.link.failing; // the last attempt did not connect
     if (state === "open" || tells) this.wasOpen = state === "open";
-    if (state === "open") this.tabLock.take();
+    this.handover.update(roleOf(state, code), state === "open");
     this.set({ link: { state, code, reason, retryAt: retryInMs >= 0 ? Date.now() + retryInMs : 0, last, failing } });
   }
 
   onConnected(c) {
     welcome(this.me, c);
+    this.personal.assign(this.me.user);
     this.set({ node: c.node, settings: c.config, clockAhead: this.client.serverTime() - Date.now(), radius: c.config.radius_m, readAt: Date.now() });
     this.watchFar();
     this.emit("connected", c);

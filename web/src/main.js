@@ -2,9 +2,11 @@
 import { render } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { messageOf } from "./api.js";
+import { isSuspension, watchEnding } from "./ending.js";
 import { Door, forgetGuest, guestBefore, takeInvite } from "./guest.js";
 import { html } from "./html.js";
 import { follow, forget, person, personas, remember, takeLink, userOf } from "./identity.js";
+import { SignOut } from "./leaving.js";
 import { Live } from "./live.js";
 import { Page } from "./page.js";
 import { Pin } from "./pin.js";
@@ -17,7 +19,7 @@ import { titleOf } from "./sos.js";
 import { chooseUnits } from "./units.js";
 import { followSecret } from "./followsecret.js";
 import { showViewer } from "./viewer.js";
-import { IsThisYou, NoRoom, Who } from "./who.js";
+import { IsThisYou, NoRoom, Suspended, Who } from "./who.js";
 import "./style.css"; // after Leaflet's, which it changes
 import "./alerts.css";
 import "./largetext.css";
@@ -50,6 +52,7 @@ function App({ offered, first, door }) {
   const before = useRef(first.me); // who to be if a link is declined
   const [asked, setAsked] = useState(first.ask); // the token of a link
   const [broken, setBroken] = useState(first.broken);
+  const [suspended, setSuspended] = useState(first.suspended && !first.me);
   const be = (me) => {
     town?.pin.shut();
     town?.live.shut();
@@ -59,6 +62,7 @@ function App({ offered, first, door }) {
     setBroken(false);
     setNotice("");
     setNoRoom("");
+    setSuspended(false);
     before.current = me;
     setTown(settle(me));
   };
@@ -76,23 +80,21 @@ function App({ offered, first, door }) {
     return choices.length > 0 ? `The server did not confirm ${live.choices.describe(choices.map(({ message }) => message))}.` : "";
   };
   // A revoked browser or a removed guest must not keep the last positions on screen.
-  useEffect(() => {
-    if (!town) return;
+  const expel = (reason) => {
     const { live } = town;
-    const check = () => {
-      if (live.link.code !== 4001 || !(live.me.guest || isKey(live.me.token))) return;
-      off();
-      forgetPush(live.me.user).catch(() => {});
-      forgetNtfy(live.me.user);
-      discard(town).then((lost) => lost && setNotice((notice) => notice && `${notice} ${lost}`));
-      reset();
-      if (live.me.guest) setNoRoom(live.roomEnd || (live.me.user ? "You are no longer in the room." : "This link is no longer valid."));
-      else setNotice("This browser has been signed out.");
-    };
-    const off = live.on("change", check);
-    check();
-    return off;
-  }, [town]);
+    forgetPush(live.me.user).catch(() => {});
+    forgetNtfy(live.me.user);
+    discard(town).then((lost) => lost && setNotice((notice) => notice && `${notice} ${lost}`));
+    reset();
+    if (live.me.guest) setNoRoom(live.roomEnd || (live.me.user ? "You are no longer in the room." : "This link is no longer valid."));
+    else setNotice(reason);
+  };
+  useEffect(() => town ? watchEnding(town.live, {
+    suspended: () => (town.pin.stop(), setSuspended(true)),
+    renewed: be,
+    revoked: () => expel("This browser has been signed out."),
+    signedOut: () => expel("You have signed out in another tab."),
+  }) : undefined, [town]);
   useEffect(() => {
     let shown = "";
     const entitle = () => {
@@ -132,6 +134,7 @@ function App({ offered, first, door }) {
   if (asked) return html`<${IsThisYou} user=${userOf(asked)} before=${before.current} onYes=${() => be(person(asked, offered))} onNo=${decline} />`;
   if (!town && invited && !signIn) return html`<${Door} invited=${invited} onBecome=${be} onSignIn=${() => setSignIn(true)} />`;
   if (noRoom && !invited) return html`<${NoRoom} reason=${noRoom} />`;
+  if (!town && suspended) return html`<${Suspended} />`;
   if (!town) return html`<${Who} offered=${offered} broken=${broken} notice=${notice} onBecome=${be} />`;
   const leave = async () => {
     const { live } = town;
@@ -152,10 +155,11 @@ function App({ offered, first, door }) {
   const erased = async () => {
     const { user, token } = town.live.me;
     forgetNtfy(user);
-    await Promise.allSettled([discard(town), forgetPush(user), signOut(token)]);
+    await Promise.allSettled([signOut(token), discard(town), forgetPush(user)]);
     reset();
     setNotice("Your account has been deleted.");
   };
+  if (suspended) return html`<${Suspended}><${SignOut} live=${town.live} onLeave=${leave} /><//>`;
   return html`<${Page} key=${town.key} town=${town} offered=${offered} licences=${root.dataset.licences} onSwitch=${leave} onErased=${erased} invited=${invited} />`;
 }
 
@@ -163,11 +167,12 @@ chooseUnits();
 if (followSecret()) await showViewer(root);
 // Before anything is waited for: a token leaves the address bar at once.
 const [door, invite, link] = [takeInvite(), takeSignIn(), takeLink()];
-let notice = "";
+let failure;
 const [offered, session] = await Promise.all([
   personas().catch(() => []),
-  resume(resumeMs).catch(() => void (notice = "Could not check whether you are signed in. Reload the page to try again.")),
+  resume(resumeMs).catch((error) => void (failure = error)),
 ]);
-const first = { ...follow(takeLink() ?? link, offered), invite: takeSignIn() ?? invite, notice };
+const notice = failure ? "Could not check whether you are signed in. Reload the page to try again." : "";
+const first = { ...follow(takeLink() ?? link, offered), invite: takeSignIn() ?? invite, notice, suspended: isSuspension(failure?.message) };
 first.me ??= follow(null, offered).me ?? (door ? null : guestBefore()) ?? session ?? null;
 render(html`<${App} offered=${offered} first=${first} door=${door} />`, root);

@@ -3,19 +3,16 @@ import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 
 /** @import { Live } from "./types.js" */
 
-const discoverKey = "kith.discover";
+/** The sections in which the page opens again. The others are short visits. */
+const lasting = ["discover", "rooms"];
 
-/** Whether this tab showed Discover before it was reloaded. @param {Live} live */
-export const wasInDiscover = (live) => sessionStorage.getItem(discoverKey) === live.me.user;
+/** The section that the user left open, or "". @param {Live} live @returns {string} */
+export const lastSection = (live) => live.personal.get("section") ?? "";
 
 /** @param {Live} live @param {string} tab */
 export function useNavigation(live, tab) {
   const { greetings } = live;
-  useLayoutEffect(() => {
-    if (tab !== "discover") return undefined;
-    sessionStorage.setItem(discoverKey, live.me.user);
-    return () => sessionStorage.removeItem(discoverKey);
-  }, [tab]);
+  useLayoutEffect(() => live.personal.set("section", lasting.includes(tab) ? tab : undefined), [tab]);
 
   /** history.back() takes effect later, and no entry may be added until then. */
   const returning = useRef(false);

@@ -6,7 +6,6 @@ import { html } from "./html.js";
 import { InstallAdvice } from "./install.js";
 import { forgetNtfy, Ntfy, NtfyEnded, resumeNtfy } from "./ntfy.js";
 import { forgetPush, isAllowed, isLost, isSubscribed, obstacle, resumePush, subscribe, subscriptionOf, unsubscribe } from "./push.js";
-import { load, save } from "./saved.js";
 import { isAttendee } from "./sections.js";
 import { endSubscription, Failing, Subscriptions, useSubscriptions } from "./subscriptions.js";
 
@@ -58,8 +57,6 @@ export function Notifications({ live, push: { busy, error, run, listing } }) {
     <div class="inset"><${Alerts} live=${live} user="" /><${Ntfy} live=${live} listing=${listing} /></div>`;
 }
 
-const askedEntry = "kith.push-asked";
-
 /**
  * Asks once in each browser that stays signed in.
  * @param {{live: Live, push: ReturnType<typeof usePush>, messages?: boolean}} props messages offers only those of conversations
@@ -68,7 +65,7 @@ export function NotificationsPrompt({ live, push, messages = isAttendee(live) })
   const { busy, error, run } = push;
   const { user, kept } = live.me;
   if (config.push && isLost(user)) return html`<${Lost} live=${live} push=${push} />`;
-  if (!config.push || !kept || load(askedEntry) === user || isSubscribed(user)) return null;
+  if (!config.push || !kept || live.personal.get("pushAsked") || isSubscribed(user)) return null;
   const blocked = obstacle();
   if (messages && blocked) return null; // Me explains the obstacle
   const accept = () => run(async () => {
@@ -76,14 +73,14 @@ export function NotificationsPrompt({ live, push, messages = isAttendee(live) })
     const { all, alerts: chosen } = await (await live.call("GET", "me/alerts")).json();
     const hasChosen = all || chosen.length > 0;
     if (!hasChosen && !messages) await live.call("PUT", "me/alerts", { body: { places: true, battery: true } });
-    save(askedEntry, user);
+    live.personal.set("pushAsked", true);
     live.emit("say", "Notifications are on. You can change them under Me.");
   });
   return html`<div class="card" id="push-prompt">
     <p><b>Get notified</b> when ${messages ? "somebody writes to you" : "a friend sends an SOS, arrives at a place or has a low battery"}.</p>
     ${(blocked || error) && html`<p class="sub" role="alert">${blocked || error}</p>`}
     <div class="buttons">${!blocked && html`<button class="primary" disabled=${busy} onClick=${accept}>Turn on notifications</button>`}
-      <button class="plain" onClick=${() => run(async () => save(askedEntry, user))}>Not now</button></div></div>`;
+      <button class="plain" onClick=${() => run(async () => live.personal.set("pushAsked", true))}>Not now</button></div></div>`;
 }
 
 /** The browser has revoked the permission, or dropped the subscription. @param {{live: Live, push: ReturnType<typeof usePush>}} props */
@@ -92,7 +89,7 @@ function Lost({ live, push: { busy, error, run } }) {
   /** The card disappears, so the focus moves to the list. @param {(live: Live) => Promise<void>} action @param {string} result */
   const choose = (action, result) => busy || run(async () => {
     await action(live);
-    save(askedEntry, live.me.user);
+    live.personal.set("pushAsked", true);
     document.getElementById("tab-panel")?.focus();
     live.emit("say", `Notifications are ${result}. You can change them under Me.`);
   });

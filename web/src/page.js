@@ -17,7 +17,7 @@ import { KithMap } from "./map.js";
 import { LastingMatchesBar } from "./match.js";
 import { Another, Me } from "./me.js";
 import { MyPlaces, reveal, usePlaces } from "./myplaces.js";
-import { useNavigation, wasInDiscover } from "./navigation.js";
+import { lastSection, useNavigation } from "./navigation.js";
 import { Nodes } from "./nodes.js";
 import { NotificationsPrompt, NotificationWarnings, usePush } from "./notifications.js";
 import { Offers } from "./offers.js";
@@ -52,7 +52,7 @@ const crowd = 100;
 export function Page({ town, offered, licences, onSwitch, onErased, invited }) {
   const { live, pin, said } = town;
   const [, redraw] = useState(0);
-  const [chosenTab, chooseTab] = useState(invited || live.me.guest ? "rooms" : wasInDiscover(live) ? "discover" : ""); // "" until the user chooses one
+  const [chosenTab, chooseTab] = useState(invited || live.me.guest ? "rooms" : lastSection(live)); // "" until the user chooses one
   const tab = chosenTab || "people";
   const [selected, setSelected] = useState("");
   const [listSheet, setListSheet] = useState(tab === "discover" ? "tall" : "half");

@@ -2,7 +2,6 @@
 // tab reports only what the browser has just measured, or what the person sets by hand.
 import { givenTime } from "../../sdk/js/clock.js";
 import { bearing, canonical, destination, distance } from "./geo.js";
-import { keepFollowing, wasFollowing } from "./identity.js";
 
 /** Fixes while moving are at least this far apart: a little under 3 a second. */
 const paceMs = 350;
@@ -10,8 +9,6 @@ const paceMs = 350;
 const restMs = 250;
 /** A pin that was moved by hand waits this long after the ack for the server's position. */
 const settleMs = 1000;
-/** The close code for a connection that another tab has taken over. */
-const replaced = 4003;
 /** Some browsers answer from their cache despite maximumAge. A first fix of this age is such an answer. */
 const cachedMs = 60_000;
 /** A browser that has not replaced a cached fix after this long is at rest. */
@@ -31,14 +28,15 @@ export class Pin {
     this.held = false; // that move has not ended
     this.demo = Boolean(live.me.at);
     this.byHand = this.demo;
-    this.following = false;
+    this.following = false; // the person's choice, in all tabs; only the tab with the connection measures
+    this.yielded = false; // another tab has the connection
     this.fix = null; // the newest of this tab, while it reports
     this.lastSent = -Infinity;
     this.listeners = new Set();
     this.offs = [live.on("connected", () => this.onConnected()), live.on("self", (p) => this.onSelf(p)), live.on("change", () => this.settle())];
     this.offs.push(live.on("change", () => this.confirmCell()), () => clearTimeout(this.cellTimer));
     this.offs.push(live.on("withheld", () => this.repeat()));
-    if (live.me.kept) this.offs.push(live.on("change", () => this.yieldToNewerTab()));
+    this.offs.push(live.on("change", () => this.onHandover()), live.personal.watch(() => this.onStored()));
     // A hidden page gets no fixes, so it cannot tell whether the device moves.
     const onVisibility = () => this.following && (document.hidden ? this.pauseStills() : this.measure());
     document.addEventListener("visibilitychange", onVisibility);
@@ -48,10 +46,9 @@ export class Pin {
 
   resume() {
     const { live } = this;
-    this.yielded = false;
-    if (wasFollowing(live.me.user, live.me.kept)) this.follow().then((wrong) => {
+    if (live.personal.get("tracking")) this.follow().then((wrong) => {
       if (wrong) live.emit("say", wrong);
-      else this.opened = !document.hidden;
+      else this.opened = !document.hidden && !this.yielded;
       this.standIn();
     });
   }
@@ -69,15 +66,25 @@ export class Pin {
 
   /** follow, because the user has asked for it: this browser leads from now on. */
   use() {
+    this.live.takeOver();
     this.takeLead();
     return this.follow();
   }
 
-  // Otherwise this tab would go on recording after the user has stopped in the newer one.
-  yieldToNewerTab() {
-    if (this.live.link.code !== replaced || this.yielded) return;
-    this.yielded = true;
+  /** Reporting moves with the connection. A position that was set by hand is not confirmed afterwards. */
+  onHandover() {
+    if (this.yielded === this.live.replaced) return;
+    this.yielded = this.live.replaced;
+    this.returned = !this.yielded; // until the server has told its position
     this.pause();
+    this.resume();
+  }
+
+  /** Another tab may have started or stopped tracking. */
+  onStored() {
+    if (this.following === Boolean(this.live.personal.get("tracking"))) return;
+    this.pause();
+    this.resume();
   }
 
   get at() {
@@ -115,8 +122,9 @@ export class Pin {
     if (this.demo && !this.following && !this.fix) {
       // A person of the demo has no device but this tab.
       if (!position) this.moveTo(before ?? this.live.me.at, true);
-      else if (first) this.live.client.still();
+      else if (first || this.returned) this.live.client.still();
     }
+    this.returned = false;
     this.standIn();
     this.settle();
     this.changed();
@@ -124,7 +132,6 @@ export class Pin {
 
   // The client repeats a recent fix with its own time, but the device may have moved during the break.
   onConnected() {
-    if (this.yielded) return this.resume();
     if (!this.fix) return;
     if (this.following) this.measure();
     else if (this.otherDeviceLeads) this.pauseStills();
@@ -169,13 +176,14 @@ export class Pin {
   /** Allows moves by hand. Nothing is sent before the first one. */
   takeInHand() {
     this.stop();
+    this.live.takeOver();
     this.byHand = true;
     this.changed();
   }
 
   /** Moves by hand; final = the move has ended. */
   moveTo(latLng, final) {
-    if (this.following) this.takeInHand();
+    if (this.following || this.yielded) this.takeInHand();
     const to = canonical(latLng);
     const heading = this.at && distance(this.at, to) > 3 ? bearing(this.at, to) : this.fix?.heading;
     const same = this.draft && distance(this.draft, to) === 0;
@@ -224,15 +232,16 @@ export class Pin {
   follow() {
     if (!isSecureContext) return Promise.resolve("Location access requires an HTTPS connection.");
     if (!("geolocation" in navigator)) return Promise.resolve("This browser does not support location access.");
-    this.stop();
+    this.pause();
     this.following = true;
-    keepFollowing(this.live.me.user, true, this.live.me.kept);
+    this.live.personal.set("tracking", true);
     this.changed();
     return this.measure();
   }
 
   /** Starts a new watch. No still confirms the previous fix until the browser has answered. */
   measure() {
+    if (this.yielded) return Promise.resolve("");
     navigator.geolocation.clearWatch(this.watch);
     this.pauseStills();
     return new Promise((resolve) => {
@@ -244,7 +253,8 @@ export class Pin {
           resolve("");
         },
         (e) => {
-          if (e.code === e.PERMISSION_DENIED) this.stop();
+          // Chromium also reports a denial to a tab that is closing. A hidden page measures again once it is shown.
+          if (e.code === e.PERMISSION_DENIED && !document.hidden) this.stop();
           // Not on a timeout, which some browsers report for a device at rest.
           if (e.code === e.POSITION_UNAVAILABLE) this.pauseStills();
           resolve(e.code === e.PERMISSION_DENIED ? "Location access is blocked. Allow it in your browser’s site settings." : "Your location is currently unavailable.");
@@ -274,9 +284,9 @@ export class Pin {
     this.live.client.pauseStills();
   }
 
-  /** Stops reporting. The page goes on showing the server's position. */
+  /** Stops reporting, in all tabs. The page goes on showing the server's position. */
   stop() {
-    keepFollowing(this.live.me.user, false, this.live.me.kept);
+    this.live.personal.set("tracking", undefined);
     this.pause();
   }
 
@@ -294,6 +304,6 @@ export class Pin {
     clearTimeout(this.expiry);
     this.listeners.clear();
     for (const off of this.offs) off();
-    this.stop();
+    this.pause();
   }
 }

@@ -28,7 +28,7 @@ const drawMs = 120;
 /** live and pin as everywhere; map is the KithMap; invited = {room, name, invite} of a link, or null. */
 export function Rooms({ live, pin, map, invited, selected, onSelect }) {
   const [, redraw] = useState(0);
-  const [chosen, choose] = useState(invited?.room ?? "");
+  const [chosen, choose] = useState(invited?.room || live.personal.get("room"));
   const [chat, setChat] = useState(false);
   const marks = useRef(null);
   const rooms = live.client.rooms;
@@ -42,6 +42,7 @@ export function Rooms({ live, pin, map, invited, selected, onSelect }) {
     };
   }, [live.client]);
   useEffect(() => marks.current.show(room));
+  useEffect(() => void (rooms.has(chosen) && live.personal.set("room", chosen)), [chosen, rooms.has(chosen)]);
   useEffect(() => void (selected && setChat(false)), [selected]);
   useEffect(() => void (invited && rooms.has(invited.room) && dropInvite("invite")));
   const ask = async (op, fields) => {

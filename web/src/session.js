@@ -1,7 +1,7 @@
 // The sign-in that all tabs share and that survives a browser restart: the key from an invite,
 // or a pasted token that the user chose to keep.
 import { APIError, call } from "./api.js";
-import { Personal } from "./personal.js";
+import { personalOf } from "./personal.js";
 import { load, save } from "./saved.js";
 
 /** @typedef {{user: string, name: string, token: string, at: null, kept: true}} Session */
@@ -15,7 +15,16 @@ export const isKey = (token) => typeof token === "string" && token.startsWith("k
 /** @param {string} user @param {string} token @returns {Session} */
 export function keep(user, token) {
   save(entry, { user, token });
-  return { user, name: new Personal(user).get("name") || user, token, at: null, kept: true };
+  return sessionOf(user, token);
+}
+
+/** @param {string} user @param {string} token @returns {Session} */
+const sessionOf = (user, token) => ({ user, name: personalOf(user).get("name") || user, token, at: null, kept: true });
+
+/** The stored session, if it is this user's. @param {string} user */
+export function storedSession(user) {
+  const stored = load(entry);
+  return stored?.user === user ? sessionOf(user, stored.token) : null;
 }
 
 /** Returns the invite in the address, or null. It stays there until it is used, for a reload and a chat app's "Open in browser". */
@@ -44,6 +53,7 @@ export async function resume(withinMs) {
     if (token) return keep(user, token); // an outage signs nobody out
     throw error;
   }
+  if (token) personalOf(user).clear(); // the key was revoked while the page was closed
   save(entry, null);
   return null;
 }

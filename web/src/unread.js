@@ -1,28 +1,26 @@
 // Which messages of rooms and greetings this browser has shown. It goes by time, because message numbers start
 // again when a room moves to another node.
-import { load, save } from "./saved.js";
+import { personalOf } from "./personal.js";
 
 /** @typedef {Pick<import("../../sdk/js/kith.js").Room, "room" | "messages">} Room */
 
-const entry = "kith.read";
 const maxRooms = 500;
 
-/** By user and room, the time of the last message shown; the oldest entry first. @type {Map<string, number>} */
-const read = new Map(Object.entries(load(entry) ?? {}));
+/** For each room, the time of the last message shown; the oldest entry first. @param {string} user @returns {[string, number][]} */
+const readBy = (user) => personalOf(user).get("read") ?? [];
 
 /** @param {Room} room @param {string} user */
 export function unread(room, user) {
-  const last = read.get(`${user} ${room.room}`) ?? 0;
-  return room.messages.filter((m) => m.text && m.user !== user && m.ts > last);
+  const received = room.messages.filter((m) => m.text && m.user !== user);
+  if (received.length === 0) return received;
+  const last = readBy(user).find(([id]) => id === room.room)?.[1] ?? 0;
+  return received.filter((m) => m.ts > last);
 }
 
 /** @param {Room} room @param {string} user */
 export function markRead(room, user) {
   const newest = unread(room, user).at(-1);
   if (!newest) return;
-  const key = `${user} ${room.room}`;
-  read.delete(key);
-  read.set(key, newest.ts);
-  for (const old of [...read.keys()].slice(0, -maxRooms)) read.delete(old);
-  save(entry, Object.fromEntries(read));
+  const others = readBy(user).filter(([id]) => id !== room.room);
+  personalOf(user).set("read", [...others, [room.room, newest.ts]].slice(-maxRooms));
 }

@@ -27,6 +27,11 @@ export function Who({ offered, broken, notice, onBecome }) {
 /** What a guest sees instead of a room that they are not in. */
 export const NoRoom = ({ reason }) => html`<${Card}><h1>${reason}</h1><p>Your location is not being shared. To join a room, ask for a new link.</p><//>`;
 
+/** children = a way to sign out, if the page has the key. */
+export const Suspended = ({ children }) => html`<${Card}><h1>This account is suspended</h1>
+  <p>Your location is not being shared. Ask the person who runs this server. You stay signed in for when the suspension ends.</p>
+  <div class="buttons"><button class="primary" onClick=${() => location.reload()}>Check again</button>${children}</div><//>`;
+
 /** Asks whether a link may make this tab that user; before = the person it is now, or null. */
 export function IsThisYou({ user, before, onYes, onNo }) {
   return html`<${Card}>

@@ -6,7 +6,7 @@ globalThis.document = { querySelector: () => null };
 globalThis.sessionStorage = { getItem: (k) => stored.get(k) ?? null, setItem: (k, v) => stored.set(k, v), removeItem: (k) => stored.delete(k) };
 globalThis.location = { hash: "", pathname: "/" };
 globalThis.history = { replaceState: (_state, _title, url) => Object.assign(location, { hash: "", url }) };
-const { follow, keepFollowing, person, remember, takeLink, userOf, wasFollowing } = await import("../src/identity.js");
+const { follow, person, remember, takeLink, userOf } = await import("../src/identity.js");
 
 const jwt = (sub) => `e30.${Buffer.from(JSON.stringify({ sub })).toString("base64url")}.c2ln`;
 const [anna, mallet, alice] = ["anna", "mallet", "alice"].map(jwt);
@@ -16,10 +16,7 @@ const open = (hash, people = []) => {
   return follow(takeLink(), people);
 };
 
-beforeEach(() => {
-  stored.clear();
-  keepFollowing("anna", true);
-});
+beforeEach(() => stored.clear());
 
 test("S1: a person is the token's user, whatever a link says beside it, and has no place of another", () => {
   for (const hash of [`#user=anna&token=${mallet}`, `#token=${mallet}&user=anna&name=anna&lat=1&lng=2`]) {
@@ -30,7 +27,6 @@ test("S1: a person is the token's user, whatever a link says beside it, and has 
     }
   }
   assert.deepEqual(person(mallet, []), { user: "mallet", name: "mallet", token: mallet, at: null });
-  assert.deepEqual(["anna", "mallet"].map(wasFollowing), [true, false]);
 });
 
 test("S1: a link is followed at once only for people whom the node itself offers, or with this tab's own token", () => {

@@ -2,12 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 const page = Object.assign(new EventTarget(), { hidden: false, querySelector: () => null });
-const storage = { getItem: () => null, setItem() {}, removeItem() {} };
 /** The callback of the latest request for a position. @type {(position: object) => void} */
 let found;
 const ask = (/** @type {typeof found} */ callback) => void (found = callback);
 const navigator = { geolocation: { watchPosition: ask, getCurrentPosition: ask, clearWatch() {} } };
-for (const [name, value] of Object.entries({ document: page, isSecureContext: true, sessionStorage: storage, navigator })) Object.defineProperty(globalThis, name, { value });
+for (const [name, value] of Object.entries({ document: page, isSecureContext: true, navigator })) Object.defineProperty(globalThis, name, { value });
 const { Pin } = await import("../src/pin.js");
 
 /** A page that has reported the latitude 1. @param {import("node:test").TestContext} t */
@@ -23,7 +22,7 @@ function following(t) {
     still: () => (client.stills = true),
     pauseStills: () => (client.stills = false),
   };
-  const pin = new Pin({ client, me: { user: "ann" }, on: () => () => {}, now: Date.now });
+  const pin = new Pin({ client, me: { user: "ann" }, replaced: false, personal: Object.assign(new Map(), { watch: () => () => {} }), takeOver() {}, on: () => () => {}, now: Date.now });
   t.after(() => pin.shut());
   const shows = (/** @type {boolean} */ this_device) => pin.onSelf({ lat: 1, lng: 1, until: began + 3_600_000, this_device });
   const measures = (/** @type {number} */ latitude, timestamp = began) => (found({ coords: { latitude, longitude: 1 }, timestamp }), tick(1000));
