@@ -75,7 +75,7 @@ function freeName(links) {
   return `Link ${n}`;
 }
 
-/** Returns the button for the map, the bar for the panel, the active links and the function that ends one. @param {Live} live */
+/** Returns the button for the map, the bar for the panel, the active links, each with a name, and the function that ends one. @param {Live} live */
 export function useFollowLinks(live) {
   const { active, apply } = useLinks(live);
   const [open, setOpen] = useState(false);

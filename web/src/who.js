@@ -29,7 +29,7 @@ export const NoRoom = ({ reason }) => html`<${Card}><h1>${reason}</h1><p>Your lo
 
 /** children = a way to sign out, if the page has the key. */
 export const Suspended = ({ children }) => html`<${Card}><h1>This account is suspended</h1>
-  <p>Your location is not being shared. Ask the person who runs this server. You stay signed in for when the suspension ends.</p>
+  <p>Your location is not being shared. Only the person who runs this server can end the suspension.</p>
   <div class="buttons"><button class="primary" onClick=${() => location.reload()}>Check again</button>${children}</div><//>`;
 
 /** Asks whether a link may make this tab that user; before = the person it is now, or null. */
