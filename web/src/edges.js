@@ -1,8 +1,8 @@
-// Friends beyond the edge of the map: an arrow to each of the nearest.
+// Friends, and the people and places of the open room, beyond the edge of the map: an arrow to each of the nearest.
 import { useEffect, useState } from "preact/hooks";
 import { projector } from "./canvaslayer.js";
 import { Avatar } from "./friends.js";
-import { leaves } from "./geo.js";
+import { distance, leaves } from "./geo.js";
 import { html } from "./html.js";
 import { paced } from "./paced.js";
 import { isOffline } from "./places.js";
@@ -40,16 +40,25 @@ function along({ left, top, right, bottom }, at) {
   return points.filter((p) => away(p) <= reach).sort((a, b) => away(a) - away(b));
 }
 
-function arrows(live, map) {
+/** The positions that the map shows. A friend in the room appears once. The server gives a distance only for friends. */
+function targets(live, pin, { people }) {
+  const isShown = (item) => people.locate(item.user) === item;
+  const peers = [...people.peers.values()].filter(isShown).map((peer) => ({ ...peer, peer, distance_m: pin.at ? distance(pin.at, peer) : undefined }));
+  return [...live.located.filter(isShown), ...peers];
+}
+
+const lookOf = (live, { user, peer }) => (peer ? (peer.look ?? live.peerLook(peer)) : live.look(user));
+
+function arrows(live, pin, map) {
   const { min, max } = map.free();
   const [placed, taken] = [[], [...over(), ...map.people.taken]];
   const project = projector(map.map);
   let tried = 0;
-  for (const f of live.located.sort((a, b) => isOffline(a) - isOffline(b) || (a.distance_m ?? 0) - (b.distance_m ?? 0))) {
+  for (const f of targets(live, pin, map).sort((a, b) => isOffline(a) - isOffline(b) || (a.distance_m ?? 0) - (b.distance_m ?? 0))) {
     const p = project(f);
     if (p.x > min.x && p.x < max.x && p.y > min.y && p.y < max.y) continue; // seen
     if (map.people.fills(map.map, f, { min, max })) continue;
-    const w = wide(live.nameOf(f.user), noteOf(f));
+    const w = wide(lookOf(live, f).name, noteOf(f));
     const centres = { left: min.x + inset + w / 2, top: min.y + inset + high / 2, right: max.x - inset - w / 2, bottom: max.y - inset - high / 2 };
     const boxAt = ({ x, y }) => [x - w / 2, y - high / 2, x + w / 2, y + high / 2];
     const exit = leaves(centres, p);
@@ -64,7 +73,7 @@ function arrows(live, map) {
   return placed;
 }
 
-export function Edges({ live, map, onSelect }) {
+export function Edges({ live, pin, map, onSelect }) {
   const [, redraw] = useState(0);
   useEffect(() => {
     const draw = paced(() => redraw((n) => n + 1), () => 60);
@@ -76,8 +85,8 @@ export function Edges({ live, map, onSelect }) {
       notices.disconnect();
     };
   }, [map]);
-  return arrows(live, map).map(({ f, x, y, w, angle }) => html`
+  return arrows(live, pin, map).map(({ f, x, y, w, angle }) => html`
     <button key=${f.user} class="float edge" data-edge=${f.user} style=${{ left: `${x}px`, top: `${y}px`, width: `${w}px` }} onClick=${() => onSelect(f.user)}>
       <svg class="arrow" viewBox="0 0 12 12" aria-hidden="true"><path transform=${`rotate(${Math.round(angle)} 6 6)`} d="M2 1.5 11 6l-9 4.5L4 6z" /></svg>
-      <${Avatar} live=${live} user=${f.user} away=${isOffline(f)} small /><span class="edge-name">${live.nameOf(f.user)} <span class="sub">${noteOf(f)}</span></span></button>`);
+      <${Avatar} card=${lookOf(live, f)} away=${isOffline(f)} small /><span class="edge-name">${lookOf(live, f).name} <span class="sub">${noteOf(f)}</span></span></button>`);
 }

@@ -47,14 +47,17 @@ export function guestBefore() {
   }
 }
 
-export const guestOf = (invite, name) => ({ guest: true, user: "", name: name || "Guest", token: { invite, name }, at: null });
+/** former = the guest that this tab is in another room, and stays if the link is refused. */
+export const guestOf = (invite, name, former) => ({ guest: true, user: "", name: name || "Guest", token: { invite, name }, at: null, former });
+
+export const deadLink = "This link is no longer valid. Ask for a new one.";
 
 /** Takes in who the server says the guest is. */
 export function welcome(me, { user, token, room }) {
   if (!me.guest) return;
   if (me.token.invite || me.link) dropInvite("invite");
   if (me.token.invite) saveGuest({ invite: me.token.invite, room, user, name: me.name, token });
-  Object.assign(me, { user, token, link: undefined });
+  Object.assign(me, { user, token, link: undefined, former: undefined });
   sessionStorage.setItem(key, JSON.stringify({ name: me.name, token, user }));
 }
 
@@ -68,24 +71,27 @@ export function forgetGuest(token) {
 /** How an invite names its room. The id means nothing to the person invited. */
 export const roomTitle = ({ name }) => (name ? html`the room “<bdi>${name}</bdi>”` : "a room");
 
-export function Door({ invited, onBecome, onSignIn }) {
-  const [name, setName] = useState("");
+/** former = the guest that this tab is now, if any. */
+export function Door({ invited, former, onBecome, onSignIn, onStay }) {
+  const [name, setName] = useState(former?.name ?? "");
   useLayoutEffect(() => {
     const guest = returningGuest(invited);
     if (guest) onBecome(guest);
   }, [invited]);
   const enter = (e) => {
     e.preventDefault();
-    onBecome(guestOf(invited.invite, name.trim()));
+    onBecome(guestOf(invited.invite, name.trim(), former));
   };
   return html`<main class="who-page"><div class="who-card">
     <h1>You are invited to ${roomTitle(invited)}</h1>
     <p>Everyone in the room can see your location until you leave. You do not need an account.</p>
+    ${former && html`<p class="hint">If you join, this page stops updating your location in your current room. That room’s link takes you back.</p>`}
     <p class="hint">Your location is not stored. The room may store your messages until it ends.</p>
     <form onSubmit=${enter} class="field">
       <label for="guest-name">Your name</label>
       <input id="guest-name" autocomplete="nickname" maxlength="64" required value=${name} onInput=${(e) => setName(e.currentTarget.value)} />
       <div class="buttons"><button class="primary" id="enter-room">Join the room</button>
+        ${former && html`<button type="button" class="plain" id="stay" onClick=${onStay}>Stay in my room</button>`}
         <button type="button" class="plain" onClick=${onSignIn}>I have an account</button></div>
     </form>
   </div></main>`;

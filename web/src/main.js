@@ -3,7 +3,7 @@ import { render } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { messageOf } from "./api.js";
 import { isSuspension, watchEnding } from "./ending.js";
-import { Door, forgetGuest, guestBefore, takeInvite } from "./guest.js";
+import { Door, deadLink, forgetGuest, guestBefore, takeInvite } from "./guest.js";
 import { html } from "./html.js";
 import { follow, forget, person, personas, remember, takeLink, userOf } from "./identity.js";
 import { SignOut } from "./leaving.js";
@@ -63,8 +63,15 @@ function App({ offered, first, door }) {
     setNotice("");
     setNoRoom("");
     setSuspended(false);
+    if (me?.guest) setInvited(null); // the guest has it
     before.current = me;
-    setTown(settle(me));
+    const settled = settle(me);
+    setTown(settled);
+    return settled;
+  };
+  const endInvite = () => {
+    setInvited(null);
+    dropInvite("invite");
   };
   const reset = () => {
     be(null);
@@ -85,6 +92,8 @@ function App({ offered, first, door }) {
     forgetPush(live.me.user).catch(() => {});
     forgetNtfy(live.me.user);
     discard(town).then((lost) => lost && setNotice((notice) => notice && `${notice} ${lost}`));
+    if (live.me.guest && !live.me.user) dropInvite("invite"); // it was refused
+    if (live.me.former) return be(live.me.former).live.set({ roomEnd: deadLink });
     reset();
     if (live.me.guest) setNoRoom(live.roomEnd || (live.me.user ? "You are no longer in the room." : "This link is no longer valid."));
     else setNotice(reason);
@@ -132,7 +141,8 @@ function App({ offered, first, door }) {
   };
   if (invite !== null) return html`<${SignIn} key=${invite} invite=${invite} before=${before.current} onDone=${signedIn} onCancel=${decline} />`;
   if (asked) return html`<${IsThisYou} user=${userOf(asked)} before=${before.current} onYes=${() => be(person(asked, offered))} onNo=${decline} />`;
-  if (!town && invited && !signIn) return html`<${Door} invited=${invited} onBecome=${be} onSignIn=${() => setSignIn(true)} />`;
+  const atDoor = invited && (town ? town.live.me.guest : !signIn); // a guest belongs to one room
+  if (atDoor) return html`<${Door} key=${invited.invite} invited=${invited} former=${town?.live.me} onBecome=${be} onStay=${endInvite} onSignIn=${() => (be(null), setSignIn(true))} />`;
   if (noRoom && !invited) return html`<${NoRoom} reason=${noRoom} />`;
   if (!town && suspended) return html`<${Suspended} />`;
   if (!town) return html`<${Who} offered=${offered} broken=${broken} notice=${notice} onBecome=${be} />`;
@@ -160,7 +170,7 @@ function App({ offered, first, door }) {
     setNotice("Your account has been deleted.");
   };
   if (suspended) return html`<${Suspended}><${SignOut} live=${town.live} onLeave=${leave} /><//>`;
-  return html`<${Page} key=${town.key} town=${town} offered=${offered} licences=${root.dataset.licences} onSwitch=${leave} onErased=${erased} invited=${invited} />`;
+  return html`<${Page} key=${town.key} town=${town} offered=${offered} licences=${root.dataset.licences} onSwitch=${leave} onErased=${erased} invited=${invited} onInviteDone=${endInvite} />`;
 }
 
 chooseUnits();

@@ -49,7 +49,7 @@ const drawMs = 120;
 const crowdMs = 700;
 const crowd = 100;
 
-export function Page({ town, offered, licences, onSwitch, onErased, invited }) {
+export function Page({ town, offered, licences, onSwitch, onErased, invited, onInviteDone }) {
   const { live, pin, said } = town;
   const [, redraw] = useState(0);
   const [chosenTab, chooseTab] = useState(invited || live.me.guest ? "rooms" : lastSection(live)); // "" until the user chooses one
@@ -110,7 +110,8 @@ export function Page({ town, offered, licences, onSwitch, onErased, invited }) {
   };
   const showAll = () => {
     if (sheet === "tall") setSheet("half");
-    map.showAll([pin.at, ...live.located].filter(Boolean));
+    const others = tab === "rooms" ? map.people.peers.values() : live.located;
+    map.showAll([pin.at, ...others].filter(Boolean));
   };
   const showSOS = (at) => {
     if (sheet === "tall") setSheet("half");
@@ -135,7 +136,7 @@ export function Page({ town, offered, licences, onSwitch, onErased, invited }) {
   });
   const loaded = Boolean(live.mine.friends);
   useLayoutEffect(() => void (!chosenTab && !conversation && landsOnDiscover(live) && openTab("discover")), [loaded]);
-  useEffect(() => void (invited && setTab("rooms")), [invited]);
+  useEffect(() => void (invited && showTab("rooms")), [invited]);
   useEffect(() => {
     shown.current = new KithMap(element.current, town, () => ({ ...cover(panel.current), top: coveredBySOS() }), select);
     setMap(shown.current);
@@ -179,7 +180,7 @@ export function Page({ town, offered, licences, onSwitch, onErased, invited }) {
     <a class="skip" href="#panel">Skip to the list</a>
     <main class="page sheet-${sheet} ${tab === "discover" ? "mapless" : ""}" ref=${page}>
       <div class="map" id="map" ref=${element} role="region" aria-label="Map"></div>
-      ${map && html`<${Edges} live=${live} map=${map} onSelect=${select} />`}
+      ${map && html`<${Edges} live=${live} pin=${pin} map=${map} onSelect=${select} />`}
       <div class="notices">${map && html`<${SOSBanners} live=${live} map=${map} sos=${sos} onShow=${showSOS} />`}
         <${ChoiceBanners} live=${live} />
         <${NewBrowsers} live=${live} onReview=${() => openMe("devices-title")} />
@@ -219,7 +220,7 @@ export function Page({ town, offered, licences, onSwitch, onErased, invited }) {
               prompts=${!memberInvite.invite && html`${offers}${!pushLost && notifications}${(usesPlaces || !isAttendee(live)) && html`<${ArrivalsPrompt} live=${live} />`}`} invite=${html`<${InviteMember} live=${live} inviting=${memberInvite} />`} />
             ${offered.length > 1 && html`<div class="card try"><p><b>Try both sides.</b> Stay signed in as ${live.self.name} here, and open another user in a second tab.</p><${Another} live=${live} offered=${offered} /></div>`}`}
           ${tab === "discover" && html`<${Discover} live=${live} pin=${pin} leave=${leave} notify=${!conversation && messagePrompt} />`}
-          ${tab === "rooms" && map && html`<${Rooms} live=${live} pin=${pin} map=${map} invited=${live.me.guest ? null : invited} selected=${selected} onSelect=${select} />`}
+          ${tab === "rooms" && map && html`<${Rooms} live=${live} pin=${pin} map=${map} invited=${invited} onInviteDone=${onInviteDone} selected=${selected} onSelect=${select} onShowAll=${showAll} />`}
           ${tab === "places" && map && html`<${MyPlaces} live=${live} map=${map} pin=${pin} places=${places} onShowMap=${() => setSheet("half")} />`}
           ${tab === "track" && map && html`<${Track} live=${live} map=${map} places=${places.all} />`}
           ${tab === "me" && html`<${Me} live=${live} pin=${pin} map=${() => map} offered=${offered} licences=${licences} onSwitch=${onSwitch} onErased=${onErased} push=${push}

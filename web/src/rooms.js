@@ -7,8 +7,8 @@ import { timeText } from "./days.js";
 import { Distance, Facts } from "./facts.js";
 import { Avatar, useRevealed } from "./friends.js";
 import { ago, bearing, distance, metres } from "./geo.js";
-import { roomTitle } from "./guest.js";
 import { html } from "./html.js";
+import { Invitation, JoinForm } from "./join.js";
 import { Kick } from "./kick.js";
 import { paced } from "./paced.js";
 import { Paged } from "./paged.js";
@@ -19,16 +19,15 @@ import { RoomMap, absentOf, flagsOf } from "./roommap.js";
 import { HideMe, Stored, isHidden } from "./roomprivacy.js";
 import { Unconfirmed } from "./unconfirmed.js";
 import { unread } from "./unread.js";
-import { dropInvite } from "./session.js";
 import "./rooms.css";
 
 /** Events of rooms redraw the tab at most this often. A large room has hundreds a second while people arrive. */
 const drawMs = 120;
 
 /** live and pin as everywhere; map is the KithMap; invited = {room, name, invite} of a link, or null. */
-export function Rooms({ live, pin, map, invited, selected, onSelect }) {
+export function Rooms({ live, pin, map, invited, onInviteDone, selected, onSelect, onShowAll }) {
   const [, redraw] = useState(0);
-  const [chosen, choose] = useState(invited?.room || live.personal.get("room"));
+  const [chosen, choose] = useState(live.personal.get("room"));
   const [chat, setChat] = useState(false);
   const marks = useRef(null);
   const rooms = live.client.rooms;
@@ -44,7 +43,13 @@ export function Rooms({ live, pin, map, invited, selected, onSelect }) {
   useEffect(() => marks.current.show(room));
   useEffect(() => void (rooms.has(chosen) && live.personal.set("room", chosen)), [chosen, rooms.has(chosen)]);
   useEffect(() => void (selected && setChat(false)), [selected]);
-  useEffect(() => void (invited && rooms.has(invited.room) && dropInvite("invite")));
+  useEffect(() => {
+    if (!invited) return;
+    setChat(false); // the chat would hide the invitation
+    if (!rooms.has(invited.room)) return;
+    choose(invited.room);
+    onInviteDone();
+  }, [invited, rooms.has(invited?.room)]);
   const ask = async (op, fields) => {
     try {
       return await live.awake().room(op, fields);
@@ -57,9 +62,10 @@ export function Rooms({ live, pin, map, invited, selected, onSelect }) {
   };
   const enter = async (op, fields) => {
     const done = await ask(op, fields);
-    if (!done) return;
-    if (fields.invite) invited.room = done.room; // the link may not name it
-    choose(done.room);
+    if (done) show(done.room);
+  };
+  const show = (id) => {
+    choose(id);
     setChat(false);
     live.set({ roomEnd: "" });
   };
@@ -70,8 +76,7 @@ export function Rooms({ live, pin, map, invited, selected, onSelect }) {
   };
   return html`<div class="rooms ${chatting ? "chatting" : ""}">
     ${live.roomEnd && html`<div class="bar" id="room-end"><span class="who">${live.roomEnd}</span><button class="plain" onClick=${() => live.set({ roomEnd: "" })}>OK</button></div>`}
-    ${!chatting && invited && !rooms.has(invited.room) && html`<div class="card"><p>You are invited to ${roomTitle(invited)}. Everyone in the room can see your location until you leave. The room may store your messages and your last location until it ends.</p>
-      <div class="buttons"><button class="primary" id="join-invited" onClick=${() => enter("join", { room: invited.room || undefined, invite: invited.invite })}>Join as ${live.self.name}</button></div></div>`}
+    ${!chatting && invited && !rooms.has(invited.room) && html`<${Invitation} key=${invited.invite} live=${live} invited=${invited} onJoined=${show} onDone=${onInviteDone} />`}
     ${!chatting && rooms.size > 1 && html`<div class="buttons room-list">${[...rooms.values()].map((r) => html`<button key=${r.room} aria-pressed=${r === room} onClick=${() => choose(r.room)}>${r.name || r.room}${waiting(r)}</button>`)}</div>`}
     ${room ? html`<div class="room-head inset">
       <div class="who"><h2 class="name" id="room-name">${room.name || room.room} · <span class="count">${room.peers.size + room.absent.size}</span></h2>
@@ -79,13 +84,13 @@ export function Rooms({ live, pin, map, invited, selected, onSelect }) {
         <${Unconfirmed} live=${live} about=${(message) => message.room === room.room} /></div>
       <div class="buttons"><button id="room-people" aria-pressed=${!chat} onClick=${() => setChat(false)}>People</button>
         <button id="room-chat" aria-pressed=${chat} onClick=${() => setChat(true)}>Chat${waiting(room)}</button></div></div>
-      <${chat ? Chat : Room} key=${room.room} live=${live} pin=${pin} room=${room} ask=${ask} selected=${selected} onSelect=${onSelect} />`
+      <${chat ? Chat : Room} key=${room.room} live=${live} pin=${pin} room=${room} ask=${ask} selected=${selected} onSelect=${onSelect} onShowAll=${onShowAll} />`
       : html`<p class="hint">People in a room see each other at any distance, even if they are not friends. A new room stores its messages and its members’ last locations until it ends.</p>`}
-    ${!chatting && !live.me.guest && html`<${Enter} live=${live} enter=${enter} />`}
+    ${!chatting && !live.me.guest && html`<${Enter} live=${live} enter=${enter} /><${JoinForm} live=${live} onJoined=${show} />`}
   </div>`;
 }
 
-function Room({ live, pin, room, ask, selected, onSelect }) {
+function Room({ live, pin, room, ask, selected, onSelect, onShowAll }) {
   const [link, setLink] = useState("");
   const owner = room.role === "owner";
   const act = (op, fields) => ask(op, { room: room.room, ...fields });
@@ -114,6 +119,7 @@ function Room({ live, pin, room, ask, selected, onSelect }) {
   return html`
     <${Paged} id="room-peers" label="People in this room" people=${people} nameOf=${(peer) => live.peerLook(peer).name} selected=${selected}>${row}<//>
     ${room.pins.length > 0 && html`<ul class="rows" id="room-pins" aria-label="Places in this room">${flagsOf(room).map(flag)}</ul>`}
+    ${[...people, ...room.pins].some((item) => item !== me && Number.isFinite(item.lat)) && html`<div class="buttons"><button id="show-all" onClick=${onShowAll}>Show everyone on the map</button></div>`}
     <${Stored} room=${room} />
     ${room.role !== "guest" && html`<div class="buttons"><button id="room-invite" onClick=${invite}>Create invite link</button>
       ${pin.at && html`<${Confirm} label="Meet at my location" action="Mark this spot" onConfirm=${() => act("pin", { key: "meet", name: "Meet here", lat: pin.at.lat, lng: pin.at.lng })}
@@ -153,16 +159,16 @@ function Peer({ live, pin, peer, hidden, open, onSelect, children }) {
 function Enter({ live, enter }) {
   const [name, setName] = useState("");
   const [lifetime, setLifetime] = useState(24 * hourMs);
-  const form = (op, field) => (e) => {
+  const create = (e) => {
     e.preventDefault();
-    enter(op, { [field]: name.trim(), ...(op === "create" && { open: false, keep: true, until: Date.now() + lifetime }) });
+    enter("create", { name: name.trim(), open: false, keep: true, until: Date.now() + lifetime });
     setName("");
   };
-  return html`<form class="field" id="new-room" onSubmit=${form("create", "name")}>
-    <label for="room-new">Create or join a room</label>
-    <input id="room-new" maxlength="64" required placeholder="Name of a new room, or a room ID" value=${name} onInput=${(e) => setName(e.currentTarget.value)} />
+  return html`<form class="field" id="new-room" onSubmit=${create}>
+    <label for="room-new">Create a room</label>
+    <input id="room-new" maxlength="64" required placeholder="Name of the room" value=${name} onInput=${(e) => setName(e.currentTarget.value)} />
     <select id="room-lifetime" aria-label="Lifetime of a new room" value=${lifetime} onChange=${(e) => setLifetime(Number(e.currentTarget.value))}>
       ${lifetimes.map(([ms, label]) => html`<option key=${ms} value=${ms}>Ends after ${label}</option>`)}</select>
-    <div class="buttons"><button>Create room</button><button type="button" disabled=${!name.trim()} onClick=${form("join", "room")}>Join by ID</button></div>
+    <div class="buttons"><button>Create room</button></div>
   </form>`;
 }
