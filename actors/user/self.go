@@ -1,10 +1,24 @@
 package user
 
 import (
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
 )
+
+// stepSelf handles the requests to watch the user's own position, and reports whether m is one.
+func (t *turn) stepSelf(m actors.Message) bool {
+	switch m := m.(type) {
+	case *protocol.WatchSelf:
+		t.onWatchSelf(m)
+	case *protocol.WatchExposure:
+		t.onWatchExposure(m)
+	default:
+		return false
+	}
+	return true
+}
 
 func (t *turn) onWatchSelf(m *protocol.WatchSelf) {
 	for i := range t.devices() {

@@ -1,31 +1,52 @@
+// @ts-check
 // What the user allows others to see, as the `allowed` messages tell.
 
-/** Entries by their member `key`. */
-const byKey = (entries, key) => new Map(entries.map((entry) => [entry[key], Object.freeze(entry)]));
+/** @import { Allowance, Allowed as Snapshot, FriendAllowance, PositionStatus } from "./kith.js" */
+
+/**
+ * @typedef {object} Message With `more`, it has only `exceptions`.
+ * @property {boolean} [more]
+ * @property {Allowance} friends
+ * @property {FriendAllowance[]} exceptions
+ * @property {(Allowance & {room: string})[]} rooms
+ * @property {(Allowance & {link: string})[]} links
+ * @property {PositionStatus} position
+ */
+
+/** @template T @param {T[]} entries @param {(entry: T) => string} keyOf */
+const frozenBy = (entries, keyOf) => new Map(entries.map((entry) => [keyOf(entry), Object.freeze(entry)]));
 
 export class Allowed {
-  now; // undefined until this connection has told it
-  #earlier = []; // exceptions of the messages with `more`
+  /** @type {Snapshot | undefined} Undefined until this connection has told it. */
+  now;
+  /** @type {FriendAllowance[]} Those of the messages with `more`. */
+  #exceptions = [];
+  #time;
   #changed;
 
-  constructor(changed) {
+  /** @param {import("./servertime.js").ServerTime} time @param {(now: Snapshot) => void} changed */
+  constructor(time, changed) {
+    this.#time = time;
     this.#changed = changed;
   }
 
+  /** @param {Message} message */
   apply({ more, friends, exceptions, rooms, links, position }) {
-    this.#earlier.push(...exceptions);
+    this.#exceptions.push(...exceptions);
     if (more) return;
+    const all = this.#exceptions.splice(0);
+    for (const { until } of [...all, ...rooms, ...links, friends]) this.#time.note(until);
     this.now = Object.freeze({
       friends: Object.freeze(friends),
-      exceptions: byKey(this.#earlier.splice(0), "user"),
-      rooms: byKey(rooms, "room"),
-      links: byKey(links, "link"),
+      exceptions: frozenBy(all, (entry) => entry.user),
+      rooms: frozenBy(rooms, (entry) => entry.room),
+      links: frozenBy(links, (entry) => entry.link),
       position: Object.freeze(position),
     });
     this.#changed(this.now);
   }
 
-  /** The entry that applies to a friend. */
+  /** The entry that applies to a friend. @param {string} user */
   of(user) {
     return this.now?.exceptions.get(user) ?? this.now?.friends;
   }
@@ -34,7 +55,7 @@ export class Allowed {
   forget() {
     const known = this.now !== undefined;
     this.now = undefined;
-    this.#earlier = [];
+    this.#exceptions = [];
     return known;
   }
 }

@@ -24,3 +24,6 @@ export function storageError(thrown) {
   const error = /** @type {Partial<Error> | null | undefined} */ (thrown);
   return new KithError("storage", error?.message ?? String(error), { temporary: error?.name === "TimeoutError" });
 }
+
+/** An error after which the same may succeed later. @param {string} code @param {string} message */
+export const temporaryError = (code, message) => new KithError(code, message, { temporary: true });

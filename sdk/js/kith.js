@@ -5,7 +5,7 @@ import { apiURL, meURL, userOf } from "./address.js";
 import { Allowed } from "./allowed.js";
 import { within } from "./clock.js";
 import { Commands } from "./commands.js";
-import { KithError } from "./errors.js";
+import { KithError, temporaryError } from "./errors.js";
 import { Handlers, watchPage } from "./events.js";
 import { Fallback } from "./fallback.js";
 import { FarFriends } from "./far.js";
@@ -13,6 +13,7 @@ import { callAPI } from "./http.js";
 import { Me, eventsOf } from "./me.js";
 import { withDefaults } from "./options.js";
 import { Outbox } from "./outbox.js";
+import { PeopleLoader } from "./people.js";
 import { Reporter } from "./reporter.js";
 import { NOT_CONNECTED, Requests } from "./requests.js";
 import { Rooms } from "./rooms.js";
@@ -37,8 +38,6 @@ const DEFAULT_PING_S = 25;
 const BACKLOG = 10; // fixes
 const ANOTHER = [0, "the token belongs to another user; create a separate client for that user"];
 
-const temporaryError = (code, message) => new KithError(code, message, { temporary: true });
-
 /** One device of one user: one connection, which comes back by itself. */
 export class KithClient extends Commands {
   #opt;
@@ -50,6 +49,7 @@ export class KithClient extends Commands {
   #outbox;
   #reporter;
   #fallback;
+  #people;
   #unwatch;
   #view;
   #far;
@@ -64,7 +64,7 @@ export class KithClient extends Commands {
   );
   #guest; // the token of a guest, once an invite has been taken
   #strangers = new Strangers((now) => this.#emit("strangers", now));
-  #allowed = new Allowed((now) => this.#onAllowed(now));
+  #allowed = new Allowed(this.#time, (now) => this.#emit("allowed", now));
   #sos = new SOSCalls((now) => this.#emit("sosCalls", now));
   #handlers = new Handlers();
   #emit = (event, value) => this.#handlers.emit(event, value);
@@ -100,6 +100,7 @@ export class KithClient extends Commands {
     this.#view = new View(clock);
     this.#far = new FarFriends(new View(clock), { send: (on) => this.#ask({ type: "far", on }), later: (ms, fn) => this.#timers.after("far", ms, fn) });
     this.#requests = new Requests(clock, this.#times, temporaryError);
+    this.#people = new PeopleLoader({ me: this.#me, opt: this.#opt, timers: this.#timers, life: () => this.#life, http: (url) => this.#http(url), failed: (error) => this.#emit("error", error) });
     this.#makeQueues();
     if (options.user) this.#identify(options.user);
   }
@@ -131,7 +132,7 @@ export class KithClient extends Commands {
       ...parts, client: this, opt: this.#opt, store: this.#store, outbox: this.#outbox, buffer: this.#reporter.buffer,
       token: async (refused) => this.#guest === undefined && (refused ? this.#freshToken(true) : (this.#token ?? this.#identifying)),
       adopt: (user) => (this.#identify(user), !this.#isAnother(user)),
-      sent: (token) => this.#opt.people && this.#loadPeople((url) => callAPI(this.#opt.fetch, url, token)).catch(() => {}),
+      sent: (token) => this.#opt.people && this.#people.load((url) => callAPI(this.#opt.fetch, url, token)).catch(() => {}),
     });
   }
 
@@ -292,7 +293,7 @@ export class KithClient extends Commands {
   /** With the option `people`: reads them anew, for what no message tells, as who has come online. */
   async refresh() {
     if (this.#state !== "open" && this.#opt.people) await this.#requests.connection().catch(() => {});
-    if (this.#state === "open" && this.#opt.people) await this.#readPeople();
+    if (this.#state === "open" && this.#opt.people) await this.#people.read();
   }
 
   // The life of a connection.
@@ -485,7 +486,7 @@ export class KithClient extends Commands {
     this.#me.apply({ share, name, color });
     this.#rooms.begin();
     if (this.#state === "open") this.#outbox.begin(); // a handler may have closed the client
-    if (this.#opt.people) void this.#readPeople();
+    if (this.#opt.people) void this.#people.read();
     const wanted = this.#opt.radius_m; // changed since the hello?
     if (wanted !== this.#radius) this.setRadius(wanted).catch((error) => this.#emit("error", error));
     void this.#reporter.prepare();
@@ -494,11 +495,6 @@ export class KithClient extends Commands {
   #onMe(now) {
     for (const { share } of [...(now.friends?.values() ?? []), now]) this.#time.note(share?.until);
     this.#emit("me", now);
-  }
-
-  #onAllowed(now) {
-    for (const { until } of [...now.exceptions.values(), ...now.rooms.values(), ...now.links.values(), now.friends]) this.#time.note(until);
-    this.#emit("allowed", now);
   }
 
   #onChoice(event) {
@@ -531,22 +527,6 @@ export class KithClient extends Commands {
     }
     if (!this.#outbox.answer(id, error) && !this.#requests.settle(id, error)) this.#emit("error", error);
     if (seq !== undefined && !this.#reporter.refused(seq, temporary)) this.#ended(LOST, "a resent fix was temporarily refused");
-  }
-
-  async #readPeople() {
-    const life = this.#life;
-    try {
-      await this.#loadPeople((url) => this.#http(url));
-    } catch (error) {
-      if (life !== this.#life) return;
-      this.#emit("error", new KithError("people", `could not load friends, requests and blocks: ${error?.message ?? error}`, { temporary: true }));
-      this.#timers.after("people", this.#times.request, () => void this.#readPeople());
-    }
-  }
-
-  #loadPeople(get) {
-    const readPage = async (cursor) => (await get(meURL(this.#opt.url, [], cursor))).json();
-    return this.#me.read((cursor) => within(readPage(cursor), this.#times.request, this.#clock, "the request"));
   }
 
   /** An HTTP request, once there is a connection; see Transport in commands.js. */
