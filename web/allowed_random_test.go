@@ -172,13 +172,13 @@ func (s claim) live() bool { return s.Connected && !s.Delayed }
 func (c *couple) says() claim {
 	c.alice.click("#tab-people")
 	c.alice.click("#link")
-	c.alice.until("says who sees her", `document.querySelector("#who-sees .viewers")`)
+	c.alice.until("says who sees her", `document.querySelector("#who-sees .onlookers")`)
 	defer c.alice.lacks("#who-sees")
 	return eval[claim](c.alice, `(() => {
 		const entry = document.querySelector('[data-viewer="friend bob"]') ?? document.querySelector('[data-viewer="friends"]');
 		const Chip = document.querySelector("#link").textContent;
 		const said = { Chip, Mode: entry.dataset.mode, Mark: document.querySelector('.row[data-user="bob"] .allows')?.textContent ?? "",
-			Viewers: document.querySelector("#who-sees .viewers").textContent, Delayed: Chip.includes("Delayed"), Connected: /Live|Area only|Hidden|Delayed/.test(Chip) };
+			Viewers: document.querySelector("#who-sees .onlookers").textContent, Delayed: Chip.includes("Delayed"), Connected: /Live|Area only|Hidden|Delayed/.test(Chip) };
 		document.querySelector("#who-sees").close();
 		return said;
 	})()`)

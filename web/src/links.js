@@ -127,13 +127,14 @@ function facts(live, links) {
 /** @param {{live: Live, links: FollowLink[], onOpen: () => void, onEnd: (id: string) => void}} props */
 function Bar({ live, links, onOpen, onEnd }) {
   const one = links.length === 1;
+  const hidden = links.every(({ id }) => live.allowed?.links.get(id)?.mode === "none");
   return html`<div class="bar" id="links-on">
-    <span class="who"><b>${one ? "Your link is active" : `${links.length} links are active`}</b><span>${facts(live, links)}${live.mine.share?.mode === "none" && " · you are hidden"}</span></span>
+    <span class="who"><b>${one ? "Your link is active" : `${links.length} links are active`}</b><span>${facts(live, links)}${hidden && " · you are hidden"}</span></span>
     <button class="plain" id="links-view" onClick=${onOpen}>View<span class="hidden"> links</span></button>
     ${one && html`<button class="plain" id="link-end" onClick=${() => onEnd(links[0].id)}>End<span class="hidden"> link</span></button>`}</div>`;
 }
 
-/** @type {Record<string, string>} by the user's share with everyone */
+/** @type {Record<string, string>} by what the user allows everyone */
 const audience = {
   exact: "Anyone with a link sees your name and your latest location until the link ends. They need no account.",
   area: "Anyone with a link sees your name and your area until the link ends. They need no account.",
@@ -157,7 +158,7 @@ function List({ live, links, error, onCreate, onEnd, onClose }) {
   };
   return html`<dialog ref=${dialog} id="links" class="stack" aria-labelledby="links-title" onClose=${onClose}>
     <h2 id="links-title">Your live links</h2>
-    <p class="sub">${audience[live.mine.share?.mode ?? "exact"]}</p>
+    <p class="sub">${audience[live.allowed?.friends.mode ?? "exact"]}</p>
     <p class="wrong" role="alert">${error}</p>
     <ul class="stack">${links.toReversed().map((link) => html`<${Entry} key=${link.id} live=${live} link=${link} onEnd=${onEnd} />`)}</ul>
     <form class="field" onSubmit=${submit}><label for="link-name">Name of a new link (only you see it)</label>

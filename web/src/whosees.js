@@ -24,7 +24,7 @@ const showsNothing = ({ mode, until }) => mode === "none" && !until;
  *   about selects the choices that are shown while they wait
  */
 function Entry({ live, id, name, text, mode, about, children }) {
-  return html`<li class="viewer" data-viewer=${id} data-mode=${mode}>
+  return html`<li class="onlooker" data-viewer=${id} data-mode=${mode}>
     <span class="who"><bdi class="name">${name}</bdi><span class="sub">${text}</span>${about && html`<${Unconfirmed} live=${live} about=${about} />`}</span>${children}</li>`;
 }
 
@@ -97,7 +97,7 @@ export function WhoSees({ live, pin, links, leave, onClose }) {
     <p role="status">${seenBy(live)}.${isOutdated && " This is what the server said last."}</p>
     ${allowed && html`
       ${!isOutdated && html`<${Source} live=${live} pin=${pin} position=${allowed.position} />`}
-      <div class="viewers">
+      <div class="onlookers">
         ${!live.me.guest && html`<${Friends} live=${live} allowed=${allowed} />`}
         <${Others} live=${live} allowed=${allowed} links=${links} leave=${leave} /></div>`}
     <div class="buttons"><button id="who-sees-done" onClick=${() => dialog.current?.close()}>Done</button></div>
