@@ -215,11 +215,15 @@ func (a *Auth) User(token string, now time.Time) (Claims, error) {
 		return Claims{}, refused("the token is not a JWT: it begins with a quote or with the word Bearer; send the token alone")
 	}
 	var rc userClaims
-	parsed, err := a.parser.ParseWithClaims(token, &rc, func(t *jwt.Token) (any, error) {
-		if t.Method == jwt.SigningMethodHS256 {
-			return a.taken, nil
-		}
-		return a.provider.key(t, now)
+	var parsed *jwt.Token
+	err := a.provider.verify(now, func(providerKeys jwt.Keyfunc) (err error) {
+		parsed, err = a.parser.ParseWithClaims(token, &rc, func(t *jwt.Token) (any, error) {
+			if t.Method == jwt.SigningMethodHS256 {
+				return a.taken, nil
+			}
+			return providerKeys(t)
+		})
+		return err
 	})
 	if err != nil {
 		return Claims{}, a.explainParse(parsed, err)

@@ -26,7 +26,10 @@ const (
 // may be valid.
 var errKeyPending = &tokenError{sentence: "the token's signing key is not known yet; try again shortly", temporary: true}
 
-var errNoKey = errors.New("no key for the token")
+var (
+	errNoKey      = errors.New("no key for the token")
+	errSkippedKey = fmt.Errorf("%w: its kid is that of a skipped key", errNoKey)
+)
 
 // ProviderKeys caches an identity provider's JSON Web Key Set. Fetches happen in the calling
 // goroutine. Cached keys stay in use while the provider is down.
@@ -46,42 +49,49 @@ type fetchedKeys struct {
 	fetched time.Time
 }
 
-// key returns the public keys that may verify a token.
-func (p *ProviderKeys) key(token *jwt.Token, now time.Time) (any, error) {
-	fresh := false
-	if set := p.cached.Load(); set != nil && now.Sub(set.fetched).Abs() >= JwksMaxAge && p.fetching.TryLock() {
-		fresh = p.refresh(now)
-		p.fetching.Unlock()
+// verify calls parse with the cached keys. If none of them has signed the token, it calls parse again after
+// a fetch, because a provider may reuse a kid or have none. The token is refused for good only by a set that
+// was fetched just now, or by one that lists its key as unusable. p may be nil if parse asks for no key.
+func (p *ProviderKeys) verify(now time.Time, parse func(jwt.Keyfunc) error) error {
+	var tried *fetchedKeys
+	asked, fresh := false, false
+	keys := func(token *jwt.Token) (any, error) {
+		if !asked {
+			asked, fresh = true, p.refreshIfOld(now)
+		}
+		if tried = p.cached.Load(); tried == nil {
+			return nil, errNoKey
+		}
+		return tried.keysFor(token)
 	}
-	kid, _ := token.Header["kid"].(string)
-	keys, known := p.lookUp(token, kid)
-	if !known && !fresh {
+	err := parse(keys)
+	if err == nil || !asked {
+		return err
+	}
+	if !fresh {
 		p.fetching.Lock()
 		fresh = p.refresh(now)
 		p.fetching.Unlock()
-		keys, known = p.lookUp(token, kid)
 	}
-	switch {
-	case !known && !fresh && (kid != "" || p.cached.Load() == nil):
-		return nil, errKeyPending
-	case len(keys.Keys) == 0:
-		return nil, errNoKey
+	if p.cached.Load() != tried {
+		err = parse(keys)
 	}
-	return keys, nil
+	conclusive := (fresh || errors.Is(err, errSkippedKey)) && !p.Unusable()
+	if err == nil || conclusive {
+		return err
+	}
+	return errKeyPending
 }
 
-// lookUp also reports whether the cached set knows the token's key. Without a matching kid,
-// only the signature can tell.
-func (p *ProviderKeys) lookUp(token *jwt.Token, kid string) (keys jwt.VerificationKeySet, known bool) {
+// refreshIfOld reports whether it replaced the cached keys. It does not wait for a fetch in progress.
+func (p *ProviderKeys) refreshIfOld(now time.Time) bool {
 	set := p.cached.Load()
-	if set == nil {
-		return keys, false
+	old := set != nil && now.Sub(set.fetched).Abs() >= JwksMaxAge
+	if !old || !p.fetching.TryLock() {
+		return false
 	}
-	keys, named := set.match(kid, token.Method.Alg())
-	signed := token.Raw[:strings.LastIndexByte(token.Raw, '.')]
-	return keys, named || slices.ContainsFunc(keys.Keys, func(key jwt.VerificationKey) bool {
-		return token.Method.Verify(signed, token.Signature, key) == nil
-	})
+	defer p.fetching.Unlock()
+	return p.refresh(now)
 }
 
 // refresh reports whether it replaced the cached keys.
@@ -120,6 +130,12 @@ func (p *ProviderKeys) Fetch(ctx context.Context, now time.Time) {
 
 // Failing reports whether the last fetch has failed.
 func (p *ProviderKeys) Failing() bool { return p.failing.Load() }
+
+// Unusable reports whether the cached set has no key that can verify a token.
+func (p *ProviderKeys) Unusable() bool {
+	set := p.cached.Load()
+	return set != nil && len(set.Usable) == 0
+}
 
 // Document returns the cached key set and when it was fetched, or nil if there is none.
 func (p *ProviderKeys) Document() (text []byte, fetched time.Time) {

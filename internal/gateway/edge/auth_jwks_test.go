@@ -119,14 +119,18 @@ func TestJWKS_AlgorithmsAndClaims(t *testing.T) {
 		require.Equal(t, secret != "", p.verify("HS256", "", []byte(secret)) == nil)
 		_, err = p.auth.Issue("alice", time.Hour, p.now)
 		require.Equal(t, secret != "", err == nil)
+		afterFetch := func(id string, key crypto.Signer) error {
+			p.now = p.now.Add(edge.JwksInterval)
+			return p.verify("ES256", id, key)
+		}
 		for name, err := range map[string]error{
 			"audience":             p.verify("RS256", "rs", rs, "aud", "other"),
 			"issuer":               p.verify("RS256", "rs", rs, "iss", "other"),
 			"algorithm":            p.verify("HS512", "rs", []byte(secret)),
 			"unsigned":             p.verify("none", "rs", jwt.UnsafeAllowNoneSignatureType),
 			"public key as secret": p.verify("HS256", "rs", x509.MarshalPKCS1PublicKey(&rs.PublicKey)),
-			"key of another type":  p.verify("ES256", "rs", es),
-			"another key":          p.verify("ES256", "es", ecKey(t)),
+			"key of another type":  afterFetch("rs", es),
+			"another key":          afterFetch("es", ecKey(t)),
 		} {
 			require.ErrorIs(t, err, edge.ErrUnauthorized, name)
 			require.NotErrorIs(t, err, ports.ErrUnavailable, name)
@@ -268,7 +272,45 @@ func TestJWKS_KeysWithTheSameIDOrNone(t *testing.T) {
 		}
 	}
 
-	p.serve(jwkOf(t, first, members{"kid": "1", "use": "enc"}))
+	p.serve(jwkOf(t, first, members{"kid": "1", "use": "enc"}), jwkOf(t, second, nil))
 	p.now = p.now.Add(edge.JwksMaxAge)
 	require.ErrorContains(t, p.verify("ES256", "1", first), "identity provider has no")
+}
+
+func TestJWKS_AReusedKidCausesAFetch(t *testing.T) {
+	t.Parallel()
+	p, old := newIdentityProvider(t, ""), ecKey(t)
+	p.publish(map[string]crypto.Signer{"1": old})
+	require.NoError(t, p.verify("ES256", "1", old))
+	for alg, key := range map[string]crypto.Signer{"ES256": ecKey(t), "EdDSA": ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))} {
+		p.publish(map[string]crypto.Signer{"1": key})
+		require.ErrorIs(t, p.verify(alg, "1", key), ports.ErrUnavailable, "too soon to fetch again")
+		require.ErrorIs(t, p.verify(alg, "", key), ports.ErrUnavailable)
+		p.now = p.now.Add(edge.JwksInterval)
+		require.NoError(t, p.verify(alg, "1", key))
+	}
+
+	p.publish(map[string]crypto.Signer{"1": old})
+	p.now = p.now.Add(edge.JwksInterval)
+	before, forger := p.fetches.Load(), ecKey(t)
+	err := p.verify("ES256", "1", forger)
+	require.ErrorContains(t, err, "signature does not match")
+	require.NotErrorIs(t, err, ports.ErrUnavailable)
+	for range 50 {
+		require.Error(t, p.verify("ES256", "1", forger))
+		require.NoError(t, p.verify("ES256", "1", old))
+	}
+	require.Equal(t, before+1, p.fetches.Load())
+}
+
+func TestJWKS_ASetWithoutAUsableKeyIsAnOutage(t *testing.T) {
+	t.Parallel()
+	p, key := newIdentityProvider(t, ""), ecKey(t)
+	p.serve(jwkOf(t, key, members{"kid": "1", "use": "enc"}))
+	for _, id := range []string{"1", "2", ""} {
+		require.ErrorIs(t, p.verify("ES256", id, key), ports.ErrUnavailable, id)
+		p.now = p.now.Add(edge.JwksInterval)
+	}
+	p.publish(map[string]crypto.Signer{"1": key})
+	require.NoError(t, p.verify("ES256", "1", key))
 }

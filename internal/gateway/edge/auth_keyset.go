@@ -158,16 +158,23 @@ func (k *Key) parse(raw []byte) error {
 	return nil
 }
 
-// match returns the keys that may have signed a token, and whether the set has a key, usable
-// or not, with the token's kid. If it has none, the candidates are the keys without a kid.
-// A token without a kid may be signed with any key.
-func (s *KeySet) match(kid, alg string) (keys jwt.VerificationKeySet, named bool) {
-	hasID := func(k Key) bool { return k.ID == kid }
-	named = kid != "" && (slices.ContainsFunc(s.Usable, hasID) || slices.ContainsFunc(s.Skipped, hasID))
+// keysFor returns the keys that may have signed a token. If no key, usable or not, has the token's kid,
+// those are the keys without a kid. A token without a kid may be signed with any key.
+func (s *KeySet) keysFor(token *jwt.Token) (keys jwt.VerificationKeySet, err error) {
+	kid, _ := token.Header["kid"].(string)
+	hasID := func(k Key) bool { return kid != "" && k.ID == kid }
+	usable, skipped := slices.ContainsFunc(s.Usable, hasID), slices.ContainsFunc(s.Skipped, hasID)
 	for _, k := range s.Usable {
-		if (kid == "" || k.ID == kid || k.ID == "" && !named) && slices.Contains(k.algorithms, alg) {
+		candidate := kid == "" || k.ID == kid || k.ID == "" && !usable && !skipped
+		if candidate && slices.Contains(k.algorithms, token.Method.Alg()) {
 			keys.Keys = append(keys.Keys, k.public)
 		}
 	}
-	return keys, named
+	switch {
+	case len(keys.Keys) > 0:
+		return keys, nil
+	case skipped && !usable:
+		return keys, errSkippedKey
+	}
+	return keys, errNoKey
 }

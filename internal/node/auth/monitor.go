@@ -84,7 +84,7 @@ func (m *Monitor) keepFetching(ctx context.Context) {
 		}
 		_, fetched := m.keys.Document()
 		expired := m.now().Sub(fetched).Abs() >= edge.JwksMaxAge
-		if m.keysWanted.Swap(false) || expired || m.keys.Failing() {
+		if m.keysWanted.Swap(false) || expired || m.keys.Failing() || m.keys.Unusable() {
 			tried = time.Now()
 			m.keys.Fetch(ctx, m.now())
 		}
@@ -210,6 +210,8 @@ func (m *Monitor) Findings() (all []ports.Finding) {
 	switch {
 	case m.profile().LacksKeys:
 		all = append(all, ports.Finding{Code: "auth", Predicate: "cannot fetch the identity provider's keys, and refuses its tokens" + advice})
+	case m.keys != nil && m.keys.Unusable():
+		all = append(all, ports.Finding{Code: "auth", Predicate: "gets no usable signing key from the identity provider, and refuses its tokens; run kith doctor"})
 	case m.keys != nil && m.keys.Failing():
 		all = append(all, ports.Finding{Code: "auth", Warning: true, Predicate: "cannot fetch the identity provider's keys, and uses a copy" + advice})
 	}

@@ -250,3 +250,21 @@ func TestANodeBorrowsOnlyNewerKeys(t *testing.T) {
 	require.True(t, accepts(borrower, 2))
 	require.False(t, accepts(borrower, 1))
 }
+
+func TestASetWithoutAUsableKeyIsReported(t *testing.T) {
+	var use atomic.Value
+	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		x := base64.RawURLEncoding.EncodeToString(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)).Public().(ed25519.PublicKey))
+		_, _ = fmt.Fprintf(w, `{"keys":[{"use":%q,"kty":"OKP","crv":"Ed25519","x":%q}]}`, use.Load(), x)
+	}))
+	defer provider.Close()
+	n := connected(t, func(cfg *config.Config, _ *time.Duration) { cfg.Auth.JWKSURL = provider.URL })[0]
+	use.Store("enc")
+	n.keys.Fetch(t.Context(), time.Now())
+	require.Len(t, n.Findings(), 1)
+	require.Contains(t, n.Findings()[0].Predicate, "no usable signing key")
+	require.False(t, n.Findings()[0].Warning)
+	use.Store("sig")
+	n.keys.Fetch(t.Context(), time.Now())
+	require.Empty(t, n.Findings())
+}
