@@ -131,6 +131,8 @@ type Invites interface {
 	GuestReturns(ctx context.Context, token Secret, now presence.Millis) (model.Stay, error)
 	// Guest returns a guest's public id, or ErrNotFound.
 	Guest(ctx context.Context, id presence.UserID) (presence.PublicID, error)
+	// FindGuest returns the User, Room and ID of a guest's Stay, or ErrNotFound.
+	FindGuest(ctx context.Context, public presence.PublicID) (model.Stay, error)
 	// Invitees returns the people whom Kick would take out together with who.
 	Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) ([]model.Stay, error)
 }

@@ -18,6 +18,8 @@ type Places interface {
 	ListRooms(ctx context.Context, by presence.UserID, after presence.RoomID, limit int, now presence.Millis) ([]store.RoomLook, error)
 	SomeRoomMembers(ctx context.Context, key model.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]model.RoomMember, error)
 	Curbs(ctx context.Context, key model.RoomKey, user presence.UserID) ([]model.Curb, error)
+	FindGuest(ctx context.Context, public presence.PublicID) (model.Stay, error)
+	Meeting(ctx context.Context, id presence.UserID) (model.Meeting, error)
 }
 
 // elsewhere lists the other places in which the viewer sees the user, each with its preposition.
@@ -45,8 +47,8 @@ func (e Explainer) elsewhere(ctx context.Context, v, u *party, live bool, now pr
 	}
 	rooms, err := e.Places.ListRooms(ctx, v.User.ID, "", 2*model.MaxRooms, now) // those that the viewer owns, and is in
 	for i := 0; i < len(rooms) && err == nil; i++ {
-		var shown bool
-		if shown, err = e.inRoom(ctx, rooms[i].Key, v, u, now); shown {
+		var lack string
+		if lack, err = e.inRoom(ctx, rooms[i].Key, v, u, now); lack == "" && err == nil {
 			places = append(places, fmt.Sprintf("in room %s", rooms[i].ID))
 		}
 	}
@@ -70,23 +72,29 @@ func (e Explainer) amongFarFriends(ctx context.Context, v, u *party, live bool, 
 	return "", err
 }
 
-// inRoom reports whether a room shows the user's present or stored position to the viewer.
-func (e Explainer) inRoom(ctx context.Context, key model.RoomKey, v, u *party, now presence.Millis) (bool, error) {
+// inRoom says why a room shows neither the user's present nor stored position to the viewer, or returns "".
+func (e Explainer) inRoom(ctx context.Context, key model.RoomKey, v, u *party, now presence.Millis) (lack string, err error) {
 	members, err := e.Places.SomeRoomMembers(ctx, key, []presence.UserID{u.User.ID}, []presence.UserID{v.User.ID}, now)
+	if err != nil {
+		return "", err
+	}
 	find := func(p *party) int {
 		return slices.IndexFunc(members, func(m model.RoomMember) bool { return m.User == p.User.ID })
 	}
-	if err != nil || find(v) < 0 || find(u) < 0 {
-		return false, err
+	if find(v) < 0 || find(u) < 0 {
+		return either(find(v) < 0, v, u).name + " is not in that room", nil
 	}
 	m := &members[find(u)]
 	stored := m.Area != nil && m.Curbs[v.User.ID] != presence.None
-	present := m.Here && members[find(v)].Here && u.current()
 	switch {
 	case m.Hidden:
-		return false, nil
-	case stored, !present:
-		return stored, nil
+		return u.name + " hides in that room", nil
+	case stored:
+		return "", nil
+	case !m.Here || !members[find(v)].Here:
+		return either(m.Here, v, u).name + " is offline", nil
+	case !u.current():
+		return u.name + " has sent no current position", nil
 	}
 	curbs, err := e.Places.Curbs(ctx, key, u.User.ID)
 	pair := visibility.Pair{User: visibility.Shares{All: u.User.All}}
@@ -95,5 +103,8 @@ func (e Explainer) inRoom(ctx context.Context, key model.RoomKey, v, u *party, n
 			pair.Limits = append(pair.Limits, c.Share)
 		}
 	}
-	return err == nil && pair.ModeOf(u.Heard, now) != presence.None, err
+	if pair.ModeOf(u.Heard, now) == presence.None {
+		lack = u.name + " does not share the latest position with " + v.name
+	}
+	return lack, err
 }

@@ -38,6 +38,7 @@ type party struct {
 	name string
 	store.People
 	side
+	stay model.Stay // of a guest
 }
 
 // Why says whether a user is in the viewer's nearby view.
@@ -68,7 +69,7 @@ func (e Explainer) Why(ctx context.Context, viewer, other presence.PublicID) (no
 		}
 		live = u.current() && l.state != linkBroken
 	}
-	places, err := e.elsewhere(ctx, v, u, live, edge.Millis(now))
+	because, places, err := e.complete(ctx, v, u, visibility.Reason(reason), because, live, edge.Millis(now))
 	if err != nil {
 		return none, account.GatewayError(err)
 	}
@@ -83,6 +84,22 @@ func (e Explainer) Why(ctx context.Context, viewer, other presence.PublicID) (no
 		}
 	}
 	return ports.Explanation{Visible: v.Sees, Reason: reason, Text: text + "."}, nil
+}
+
+// complete adds what lies outside the nearby view to the cause, and lists the other places.
+func (e Explainer) complete(ctx context.Context, v, u *party, reason visibility.Reason, because string, live bool, now presence.Millis) (string, []string, error) {
+	if reason == visibility.NotFriends {
+		if v.User.ID.Guest() || u.User.ID.Guest() {
+			return e.withGuest(ctx, v, u, now)
+		}
+		clause, err := e.asStrangers(ctx, v, u, now)
+		if err != nil {
+			return "", nil, err
+		}
+		because += clause
+	}
+	places, err := e.elsewhere(ctx, v, u, live, now)
+	return because, places, err
 }
 
 // sentence states the answer for the nearby view, and then the other places.
@@ -109,7 +126,13 @@ func (e Explainer) read(ctx context.Context, v, u *party) (pair visibility.Pair,
 		return pair, err
 	}
 	for i, p := range []*party{v, u} {
-		if p.People, err = e.Accounts.Store.People(ctx, ids[i], "", 0); err != nil && !errors.Is(err, store.ErrNotFound) {
+		if public := presence.PublicID(p.name); ids[i] == 0 && public.Guest() {
+			p.stay, err = e.Places.FindGuest(ctx, public)
+			p.User = store.User{ID: p.stay.User, Public: public}
+		} else {
+			p.People, err = e.Accounts.Store.People(ctx, ids[i], "", 0)
+		}
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
 			return pair, err
 		}
 	}
@@ -131,7 +154,8 @@ func (p *party) in(list []model.Person) bool {
 // forbidden says why the viewer may not see the user, or returns "".
 func forbidden(pair visibility.Pair, v, u *party, now presence.Millis) (reason, because string) {
 	if v.User.ID == 0 || u.User.ID == 0 {
-		return "unknown_user", "there is no user with the id " + either(v.User.ID == 0, v, u).name
+		id := either(v.User.ID == 0, v, u).name
+		return "unknown_user", "there is no " + either(presence.PublicID(id).Guest(), "guest", "user") + " with the id " + id
 	}
 	why, hiding := pair.Why(now, now), "%s does not share a location with %s"
 	if why == visibility.Visible { // only the actors know which restrictions apply to their positions

@@ -110,6 +110,11 @@ func testInvites(t *testing.T, s *fixture) {
 	public, err := s.Guest(ctx, came.User)
 	require.NoError(t, err)
 	require.Equal(t, sam.Public, public)
+	found, err := s.FindGuest(ctx, sam.Public)
+	require.NoError(t, err)
+	require.Equal(t, model.Stay{User: came.User, Room: came.Room, ID: "r"}, found)
+	_, err = s.FindGuest(ctx, "guest~nobody")
+	require.ErrorIs(t, err, store.ErrNotFound)
 
 	for _, who := range []presence.PublicID{sam.Public, bob.Public} {
 		invite("before "+string(who), presence.GuestRole, 0)

@@ -159,3 +159,9 @@ func (db *DB) GuestReturns(ctx context.Context, token store.Secret, now presence
 func (db *DB) Guest(ctx context.Context, id presence.UserID) (public presence.PublicID, err error) {
 	return readValue[presence.PublicID](ctx, db, "SELECT public FROM guest WHERE id = ?", int64(id)-int64(presence.FirstGuest))
 }
+
+// FindGuest implements store.Invites.
+func (db *DB) FindGuest(ctx context.Context, public presence.PublicID) (model.Stay, error) {
+	fields := func(s *model.Stay) []any { return []any{&s.User, &s.Room, &s.ID} }
+	return readRow(ctx, db, fields, "SELECT g.id + "+firstGuest+", g.room, r.public FROM guest g JOIN room r ON r.id = g.room WHERE g.public = ?", string(public))
+}
