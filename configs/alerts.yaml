@@ -23,7 +23,7 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "Another PostgreSQL session has locked a table, so writes to it fail. Find the session in pg_locks, and end it."}
       - alert: KithStandbyMissing
-        expr: max(kith_store_standby_missing) == 1
+        expr: max by (job, server) (kith_store_standby_missing) == 1
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "The synchronous standby confirms no writes, so they fail. Start it, or correct synchronous_standby_names."}

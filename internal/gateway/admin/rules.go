@@ -54,7 +54,7 @@ var rules = [...]rule{
 	{
 		alert: "KithStandbyMissing", code: "database",
 		symptom: func(o observed) string {
-			return when(o.to.sum("kith_store_standby_missing") > 0, "reports that PostgreSQL's synchronous standby confirms no writes, so SOS calls and other writes fail")
+			return naming(o.to.above("kith_store_standby_missing", "server", 0), "reports that the synchronous standby of PostgreSQL (%s) confirms no writes, so they fail")
 		},
 		advice: "start the standby, or correct synchronous_standby_names",
 	},

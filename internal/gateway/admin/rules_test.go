@@ -77,7 +77,7 @@ func TestRules_EachBeginsAndEnds(t *testing.T) {
 	remaining, lifetime := metricKey{name: "kith_certificate_remaining_seconds"}, metricKey{name: "kith_certificate_lifetime_seconds"}
 	faults := map[string]func(seconds float64) values{
 		"lock on table sos":           steady(values{{"kith_store_table_locked", "table", "sos"}: 1}),
-		"synchronous standby":         steady(values{{name: "kith_store_standby_missing"}: 1}),
+		"of PostgreSQL (history)":     steady(values{{"kith_store_standby_missing", "server", "history"}: 1}),
 		"expired certificate":         steady(values{remaining: 0, lifetime: 90 * 86400}),
 		"expires soon":                steady(values{remaining: 86400, lifetime: 90 * 86400}),
 		"busy actors":                 rising(metricKey{name: "kith_admit_waits_total"}),

@@ -42,6 +42,8 @@ const (
 	parametersLogged = "the server logs statements with their parameters, which include positions"
 	hideParameters   = "as a superuser, run GRANT SET ON PARAMETER log_parameter_max_length TO this role, or set that parameter to 0"
 	awaitStandby     = "set synchronous_standby_names, and synchronous_commit to on"
+	standbyMissing   = "no synchronous standby confirms commits, so writes fail"
+	startStandby     = "start the standby, or correct synchronous_standby_names"
 )
 
 func postgresFindings(cfg *config.Config, f *postgres.Facts) []Finding {
@@ -60,6 +62,7 @@ func postgresFindings(cfg *config.Config, f *postgres.Facts) []Finding {
 	}
 	check(!f.Durable, Unwise, "fsync is off: a crash can lose acknowledged fixes and reuse user ids", "turn on fsync")
 	check(f.LogsParameters, Unwise, parametersLogged, hideParameters)
+	check(f.StandbyMissing, Faulty, standbyMissing, startStandby)
 	check(f.Standbys > 0 && !f.Synchronous, Unwise, "replication is asynchronous: a failover can reuse user ids", awaitStandby)
 	check(!f.Pooled && f.Connections > f.MaxConnections, Unwise, "one node can exhaust max_connections or the role's connection limit", "raise it, or lower pool_max_conns in store.url")
 	all = append(all, defectFindings("", f.Defects)...)

@@ -44,6 +44,7 @@ func historyServerFindings(ctx context.Context, storeURL, address string) []Find
 	check(!f.MayCreate, Fatal, "this role may not create tables", "make it the owner of the database or schema")
 	check(!f.Durable, Unwise, "fsync is off: a crash can lose acknowledged fixes", "turn on fsync")
 	check(f.LogsParameters, Unwise, parametersLogged, hideParameters)
+	check(f.StandbyMissing, Faulty, standbyMissing, startStandby)
 	check(f.Standbys > 0 && !f.Synchronous, Unwise, "replication is asynchronous: a failover can lose fixes and archive objects", awaitStandby)
 	if refusal != nil && !f.ReadOnly {
 		finding := fatal(fmt.Errorf("history.url: %w", refusal))

@@ -14,6 +14,7 @@ func TestPostgresFindings_NameWhatKithCannotSet(t *testing.T) {
 	for want, facts := range map[Finding]postgres.Facts{
 		noFsync: {Connections: 24},
 		{Unwise, parametersLogged, hideParameters}: {Connections: 24, Durable: true, LogsParameters: true},
+		{Faulty, standbyMissing, startStandby}:     {Connections: 24, Durable: true, Synchronous: true, StandbyMissing: true},
 	} {
 		require.Contains(t, postgresFindings(new(config.Config), &facts), want)
 		require.NotContains(t, postgresFindings(new(config.Config), &postgres.Facts{Connections: 24, Durable: true}), want)

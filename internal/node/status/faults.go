@@ -50,7 +50,7 @@ var faults = [...]struct {
 	},
 	{
 		historyStalled, 10, func(w *Work) bool { return w.History.stall() > maxStall },
-		"fixes cannot be written to history, so it acknowledges none; see its log, and check its route and password to the history server",
+		"fixes cannot be written to history, so it acknowledges none; see its log, and check the history server, its synchronous standby, and the route and password to it",
 	},
 	{
 		clockSkewed, 1, func(w *Work) bool { return w.Tokens != nil && w.Tokens.Skewed() },

@@ -21,6 +21,7 @@ type Facts struct {
 	LogsParameters bool // the server logs the parameters of statements, and this role cannot prevent it
 	Standbys       int
 	Synchronous    bool // commits wait for a standby
+	StandbyMissing bool // and none confirms them
 	Pooled         bool // the URL names a pooler
 	MaxConnections int  // available to this role
 	Connections    int  // that one node opens at most
@@ -39,6 +40,7 @@ const serverFacts = `SELECT current_setting('server_version_num')::integer / 100
 	current_setting('fsync')::boolean,
 	(SELECT count(*) FROM pg_stat_replication),
 	current_setting('synchronous_standby_names') <> '' AND current_setting('synchronous_commit') NOT IN ('off', 'local'),
+	` + lacksStandby + `,
 	least(current_setting('max_connections')::integer - current_setting('superuser_reserved_connections')::integer,
 		(SELECT least(nullif(rolconnlimit, -1), nullif(datconnlimit, -1)) FROM pg_roles, pg_database
 			WHERE rolname = session_user AND NOT rolsuper AND datname = current_database()))`
@@ -100,10 +102,11 @@ func checkVacant(ctx context.Context, conn *sql.Conn) error {
 }
 
 func (f *Facts) read(ctx context.Context, conn *sql.Conn) error {
-	err := conn.QueryRowContext(ctx, serverFacts).Scan(&f.Version, &f.ReadOnly, &f.MayCreate, &f.Durable, &f.Standbys, &f.Synchronous, &f.MaxConnections)
+	err := conn.QueryRowContext(ctx, serverFacts).Scan(&f.Version, &f.ReadOnly, &f.MayCreate, &f.Durable, &f.Standbys, &f.Synchronous, &f.StandbyMissing, &f.MaxConnections)
 	if err != nil {
 		return err
 	}
+	f.StandbyMissing = f.StandbyMissing && f.Synchronous && !f.ReadOnly
 	e, err := examine(ctx, conn)
 	if err != nil {
 		return err

@@ -17,7 +17,7 @@ type metrics struct {
 	lockWait, turnWait  prometheus.Observer
 	xidAge, snapshotAge *prometheus.GaugeVec
 	tableLocked         *prometheus.GaugeVec
-	standbyMissing      prometheus.Gauge
+	standbyMissing      *prometheus.GaugeVec
 }
 
 func newMetrics() *metrics {
@@ -35,9 +35,9 @@ func newMetrics() *metrics {
 		tableLocked: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "kith_store_table_locked", Help: "1 while another program's lock has blocked writes to a table for 5 s or more; absent otherwise.",
 		}, []string{"table"}),
-		standbyMissing: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "kith_store_standby_missing", Help: "1 while the synchronous standby does not confirm commits.",
-		}),
+		standbyMissing: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "kith_store_standby_missing", Help: "1 while the synchronous standby of a PostgreSQL server does not confirm commits.",
+		}, []string{"server"}),
 	}
 	m.lockWait, m.turnWait = m.waits.WithLabelValues("lock"), m.waits.WithLabelValues("turn")
 	return m

@@ -123,9 +123,10 @@ func Open(ctx context.Context, address string, o Options) (*DB, error) {
 		db.workers.Go(func() { db.privilegeLoop("") })
 		db.workers.Go(func() { db.xidAgeLoop("store", db) })
 		db.workers.Go(db.tableLockLoop)
-		db.workers.Go(db.standbyLoop)
+		db.workers.Go(func() { db.standbyLoop(db.metrics.standbyMissing.WithLabelValues("store")) })
 		if server := db.history.server; server != db {
 			server.workers.Go(func() { db.xidAgeLoop("history", server) })
+			server.workers.Go(func() { server.standbyLoop(db.metrics.standbyMissing.WithLabelValues("history")) })
 			server.workers.Go(func() { server.privilegeLoop("history.url: ") })
 		}
 	}

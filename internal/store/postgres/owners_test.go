@@ -243,7 +243,7 @@ func TestMetricsHaveValues(t *testing.T) {
 		}
 		return len(values) == 5
 	})
-	require.Contains(t, values, "kith_store_standby_missing")
+	require.Contains(t, values, "kith_store_standby_missing store")
 	for _, name := range []string{"kith_store_wait_seconds lock", "kith_store_wait_seconds turn", "kith_store_xid_age store"} {
 		require.Positive(t, values[name], name)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/task"
@@ -59,34 +60,38 @@ const (
 	standbyPatience = 4 * time.Second
 )
 
-// selectStandbyWait reports whether a commit of this store is waiting for the standby.
-const selectStandbyWait = "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND state_change < now() - interval '2 seconds' AND " + sameStore + ")"
+// selectStandbyWaits finds the commits that are waiting for the standby, among those that the role may see.
+const selectStandbyWaits = "SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND state_change < now() - interval '2 seconds'"
+
+// lacksStandby holds if no standby can confirm commits, given that they wait for one. It writes nothing.
+// The sync_state of every standby is null for an ordinary role.
+const lacksStandby = "(NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state IS DISTINCT FROM 'async') OR EXISTS (" + selectStandbyWaits + "))"
 
 // standbyLoop reports a synchronous standby that confirms no commits. Pings do not show that, and
 // pg_stat_replication hides a standby's state from an ordinary role, so it commits a probe.
-func (db *DB) standbyLoop() {
+func (db *DB) standbyLoop(missing prometheus.Gauge) {
 	for task.Tick(db.life, standbyCheckEvery) {
 		if db.holds("SELECT current_setting('synchronous_standby_names') <> ''") {
-			db.probeStandby()
+			db.probeStandby(missing)
 		} else {
-			db.metrics.standbyMissing.Set(0)
+			missing.Set(0)
 		}
 	}
 }
 
-func (db *DB) probeStandby() {
+func (db *DB) probeStandby(missing prometheus.Gauge) {
 	waiting, ended := context.WithCancel(db.life)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		// A probe can also be slow because it queues behind writes that wait for locks.
-		if task.Pause(waiting, standbyPatience) && db.holds(selectStandbyWait) {
-			db.metrics.standbyMissing.Set(1)
+		if task.Pause(waiting, standbyPatience) && db.holds("SELECT EXISTS ("+selectStandbyWaits+" AND "+sameStore+")") {
+			missing.Set(1)
 		}
 	})
 	err := db.Sync(db.life)
 	ended()
 	if watcher.Wait(); err == nil {
-		db.metrics.standbyMissing.Set(0)
+		missing.Set(0)
 	}
 }
 
