@@ -131,7 +131,7 @@ func (c *couple) shareBriefly() {
 		share["user"] = "bob"
 	}
 	c.n.as("alice", http.MethodPost, "/v1/me/choices", map[string]any{"choice": share})
-	time.Sleep(time.Until(until))
+	c.alice.until("is past the end of the share", fmt.Sprint("Date.now() > ", until.UnixMilli()))
 }
 
 func (c *couple) useSecondTab() {
