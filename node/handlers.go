@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
@@ -55,7 +57,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 	admin := admin.NewAdminHandler(admin.AdminConfig{
 		Hosts: n.cfg.Node.AdminHosts, Page: web.Operator(), Stats: n.stats, Users: views.Explainer{Inspector: n.inspector(), Accounts: n.accounts, Places: n.store, Presence: &n.cfg.Presence}, Hub: n.hub,
 		OpenReports: reports.Count,
-	}, n.overview, n.metrics, n.log, n.metrics)
+	}, n.overview, prometheus.Gatherers{n.metrics, status.HealthGauge(n.overview)}, n.log, n.metrics)
 	n.admin.server = edge.NewServer(admin, n.log)
 	n.mode.forward(public, admin)
 	return stopping(task.Start(context.Background(), own.Run, n.holds.Run)), nil

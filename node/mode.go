@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/node/status"
 	"github.com/kith-nearby/kith/internal/store"
@@ -24,7 +23,7 @@ type mode interface {
 	// wireHost extends the settings, ports, services and kinds of the host.
 	wireHost(*hostSetup)
 	// wireServices extends the services around the actors before they start, and the overview.
-	wireServices(status.Overview) ports.Cluster
+	wireServices(status.Overview) status.Reporter
 	openRouter(context.Context) (closer, error)
 	// roomJob returns the job that runs under the lease of rooms.
 	roomJob(context.Context) (func(context.Context), error)
@@ -56,7 +55,7 @@ func (m singleMode) connect() []part                            { return []part{
 func (singleMode) readTick() time.Duration                      { return 0 }
 func (singleMode) wireHistory(to store.Appender) store.Appender { return to }
 func (singleMode) wireHost(*hostSetup)                          {}
-func (singleMode) wireServices(o status.Overview) ports.Cluster { return o }
+func (singleMode) wireServices(o status.Overview) status.Reporter { return o }
 func (singleMode) openRouter(context.Context) (closer, error)   { return nothing, nil }
 func (singleMode) openInstance(context.Context) (closer, error) { return nothing, nil }
 func (singleMode) forward(_, _ http.Handler)                    {}

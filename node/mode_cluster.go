@@ -14,7 +14,6 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
-	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/audit"
@@ -99,7 +98,7 @@ func (m *clusterMode) wireHost(s *hostSetup) {
 	}
 }
 
-func (m *clusterMode) wireServices(o status.Overview) ports.Cluster {
+func (m *clusterMode) wireServices(o status.Overview) status.Reporter {
 	n, router := m.n, func() *routing.Router { return m.router }
 	n.views.Join(m.others, router)
 	n.stored.Join(m.others.Peers)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/kith-nearby/kith/actors/ledger"
 	"github.com/kith-nearby/kith/internal/actor/protocol"
-	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/node/liveness"
@@ -116,7 +115,7 @@ func (m *redisMode) wireRegistry(s *hostSetup, newLedger func(*registry.Config) 
 	s.kinds = append(s.kinds, m.place.Kinds(m.n.cfg.Node.Name, registry.Config(m.n.cfg.Liveness), newLedger, m.n.fail)...)
 }
 
-func (m *redisMode) wireServices(o status.Overview) ports.Cluster { return m.observe(o) }
+func (m *redisMode) wireServices(o status.Overview) status.Reporter { return m.observe(o) }
 
 // observe registers the metrics of liveness, and adds them to the overview.
 func (m *redisMode) observe(o status.Overview) status.RedisOverview {

@@ -110,7 +110,7 @@ type Node struct {
 	changes   *changes.Applier
 	prompter  changes.Prompter
 	auditor   audit.Auditor
-	overview  ports.Cluster
+	overview  status.Reporter
 	router    ports.Router // nil = there are no other nodes
 	rooms     *account.Rooms
 	listings  *listings.Service

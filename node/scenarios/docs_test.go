@@ -86,6 +86,8 @@ func TestOperations_HasEveryMetric(t *testing.T) {
 	there["kith_store_standby_missing"] = true                                                                         // likewise
 	there["kith_store_table_locked"] = true                                                                            // only with PostgreSQL; see TestH1_ALockedTableIsNamed
 
+	there["kith_health_problem"] = true // in a registry of its own; see alertsFor
+
 	page := manual(t, "metrics.md")
 	table := rows(t, page, metricName)
 	for name := range there {

@@ -58,6 +58,13 @@ func TestH1_FailingSOSCallsDegradeTheCluster(t *testing.T) {
 	})
 }
 
+func TestH1_AMissingProviderFiresAnAlert(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.startWithoutSecret()
+		eventually(t, func() bool { return slices.Contains(tw.alerts(0)["auth"], "critical") })
+	})
+}
+
 func TestH1_AFailingWebhookIsAWarning(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		tw.settings.StatsEvery = time.Second
@@ -74,6 +81,7 @@ func TestH1_AFailingWebhookIsAWarning(t *testing.T) {
 		require.Equal(t, before.State, h.State)
 		require.Len(t, h.Warnings, 1)
 		require.Equal(t, "webhook", h.Warnings[0].Code)
+		require.Equal(t, []string{"warning"}, tw.alerts(0)["webhook"])
 		require.Contains(t, h.Summary, ". Warning: node "+h.Warnings[0].Node+" cannot deliver events to webhook 1.")
 		b.refuse.Store(false)
 		tw.wait(70 * time.Second)

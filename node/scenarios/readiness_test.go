@@ -48,6 +48,7 @@ func TestO7_ANodeWhoseChangeLogLagsStepsDown(t *testing.T) {
 	require.EqualValues(t, model.Draining, ben.closed())
 	tw.as("ben", 1).connect("phone").await("sos", func(m msg) bool { return m["user"] == "ana" })
 	eventually(t, func() bool { return tw.diagnoses(`node n0 at \S+: account changes`) })
+	require.Equal(t, []string{"critical"}, tw.alerts(0)["fault"])
 
 	paths[0].narrow.Store(false)
 	eventually(t, func() bool { return tw.unready(0) == "" && metricOf(tw.slots[0], "kith_stepped_down") == 0 })

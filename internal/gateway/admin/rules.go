@@ -12,10 +12,8 @@ const day = 24 * time.Hour
 // busyCores is the CPU use below which a node's load does not explain slow pushes.
 const busyCores = 0.5
 
-// rule derives a finding from the node's metrics. Most follow a rule of configs/alerts.yaml, but
-// wait less, because the operator who asks is not woken by the answer.
+// rule derives a finding from the node's metrics.
 type rule struct {
-	alert   string // "" = there is none
 	code    string
 	warning bool
 	// symptom returns what is wrong, or "".
@@ -45,21 +43,21 @@ func naming(labels []string, text string) string {
 
 var rules = [...]rule{
 	{
-		alert: "KithTableLocked", code: "database",
+		code: "database",
 		symptom: func(o observed) string {
 			return naming(o.to.above("kith_store_table_locked", "table", 0), "reports that another PostgreSQL session blocks writes with a lock on table %s")
 		},
 		advice: "find that session in pg_locks, and end it",
 	},
 	{
-		alert: "KithStandbyMissing", code: "database",
+		code: "database",
 		symptom: func(o observed) string {
 			return naming(o.to.above("kith_store_standby_missing", "server", 0), "reports that the synchronous standby of PostgreSQL (%s) confirms no writes, so they fail")
 		},
 		advice: "start the standby, or correct synchronous_standby_names",
 	},
 	{
-		alert: "KithCertificateInvalid", code: "certificate",
+		code: "certificate",
 		symptom: func(o observed) string {
 			const remaining = "kith_certificate_remaining_seconds"
 			return when(o.to.families[remaining] != nil && o.to.sum(remaining) == 0, "has an expired certificate or none, so HTTPS clients cannot connect")
@@ -67,14 +65,14 @@ var rules = [...]rule{
 		advice: "run kith doctor on that node",
 	},
 	{
-		alert: "KithOverloaded", code: "overload", after: time.Minute, gap: 30 * time.Second,
+		code: "overload", after: time.Minute, gap: 30 * time.Second,
 		symptom: func(o observed) string {
 			return when(o.rate("kith_admit_waits_total") > 0, "makes clients wait for busy actors")
 		},
 		advice: "give it more cores, or add a node",
 	},
 	{
-		alert: "KithSlowPushes", code: "overload", after: time.Minute, gap: 10 * time.Second,
+		code: "overload", after: time.Minute, gap: 10 * time.Second,
 		symptom: func(o observed) string {
 			slow, all := o.slowerThan(1, "kith_push_seconds")
 			// A position that is sent again after a move or a login counts as slow, even on an idle node.
@@ -85,7 +83,7 @@ var rules = [...]rule{
 	},
 
 	{
-		alert: "KithCertificateExpiring", code: "certificate", warning: true,
+		code: "certificate", warning: true,
 		symptom: func(o observed) string {
 			remaining := o.to.sum("kith_certificate_remaining_seconds")
 			overdue := min(o.to.sum("kith_certificate_lifetime_seconds")/6, 14*day.Seconds())
@@ -101,7 +99,7 @@ var rules = [...]rule{
 		advice: "see its log, and check the receiver",
 	},
 	{
-		alert: "KithWebhookBacklog", code: "webhook", warning: true, after: 45 * time.Second,
+		code: "webhook", warning: true, after: 45 * time.Second,
 		symptom: func(o observed) string {
 			return naming(o.to.above("kith_webhook_waiting", "webhook", 1000), "has over 1,000 events waiting for webhook %s")
 		},
@@ -123,21 +121,21 @@ var rules = [...]rule{
 		advice: "see its log, and run kith doctor",
 	},
 	{
-		alert: "KithArchiveBehind", code: "archive", warning: true, after: day,
+		code: "archive", warning: true, after: day,
 		symptom: func(o observed) string {
 			return when(o.to.sum("kith_history_unarchived_objects") > 0, "reports that closed days are not reaching the archive")
 		},
 		advice: "run kith doctor",
 	},
 	{
-		alert: "KithDeletionOverdue", code: "archive", warning: true,
+		code: "archive", warning: true,
 		symptom: func(o observed) string {
 			return when(o.to.sum("kith_history_deletion_seconds") > 6*time.Hour.Seconds(), "reports that deleted history is still in the archive")
 		},
 		advice: "run kith doctor",
 	},
 	{
-		alert: "KithActorsOverdue", code: "actors", warning: true,
+		code: "actors", warning: true,
 		symptom: func(o observed) string {
 			kinds := o.to.above("kith_durable_overdue_seconds", "kind", 5*time.Minute.Seconds())
 			return naming(kinds, "reports that a deadline or an erasure has waited over five minutes for actors of kind %s")
@@ -145,7 +143,7 @@ var rules = [...]rule{
 		advice: "run kith actor list --overdue, and then repair or remove those actors",
 	},
 	{
-		alert: "KithHistoryUnpacked", code: "history", warning: true, after: 10 * time.Minute,
+		code: "history", warning: true, after: 10 * time.Minute,
 		symptom: func(o observed) string {
 			behind := o.to.sum("kith_history_unpacked_seconds") > 3*time.Hour.Seconds()
 			return when(behind && o.to.sum("kith_history_converting") == 0, "reports that the packing of history is behind")
@@ -153,7 +151,7 @@ var rules = [...]rule{
 		advice: "run kith history compact to see why",
 	},
 	{
-		alert: "KithWritesWaiting", code: "database", warning: true, after: 45 * time.Second, gap: 20 * time.Second,
+		code: "database", warning: true, after: 45 * time.Second, gap: 20 * time.Second,
 		symptom: func(o observed) string {
 			slow, all := o.slowerThan(0.5, "kith_store_wait_seconds")
 			return when(slow > all/10, "reports that writes to PostgreSQL wait for locks or for their turn")
@@ -161,21 +159,21 @@ var rules = [...]rule{
 		advice: "check its disk, its standby and long transactions",
 	},
 	{
-		alert: "KithTransactionIDsOld", code: "database", warning: true,
+		code: "database", warning: true,
 		symptom: func(o observed) string {
 			return naming(o.to.above("kith_store_xid_age", "server", 1e9), "reports that PostgreSQL (%s) has used about half of its transaction ids")
 		},
 		advice: "end old transactions, drop unused replication slots, and run VACUUM",
 	},
 	{
-		alert: "KithSnapshotOld", code: "database", warning: true, after: time.Hour,
+		code: "database", warning: true, after: time.Hour,
 		symptom: func(o observed) string {
 			return naming(o.to.above("kith_store_snapshot_age", "server", 1e5), "reports that an old snapshot keeps PostgreSQL (%s) from removing dead rows")
 		},
 		advice: "check dumps, long transactions, standbys and replication slots",
 	},
 	{
-		alert: "KithDiskFilling", code: "disk", warning: true, after: 10 * time.Minute,
+		code: "disk", warning: true, after: 10 * time.Minute,
 		symptom: func(o observed) string {
 			if o.hours.seconds() < time.Hour.Seconds() { // a shorter time would extrapolate from one import
 				return ""
@@ -187,14 +185,14 @@ var rules = [...]rule{
 		advice: "free some space, or limit history with store.retention",
 	},
 	{
-		alert: "KithReaperAlarm", code: "reaper", warning: true, gap: 10 * time.Minute,
+		code: "reaper", warning: true, gap: 10 * time.Minute,
 		symptom: func(o observed) string {
 			return when(o.rate("kith_reaper_alarms_total") > 0, "has raised an alarm of the reaper in the last ten minutes")
 		},
 		advice: "see its log, and look up the alarm in the manual",
 	},
 	{
-		alert: "KithPanics", code: "panic", warning: true, gap: 10 * time.Minute,
+		code: "panic", warning: true, gap: 10 * time.Minute,
 		symptom: func(o observed) string {
 			return when(o.rate("kith_actor_panics_total") > 0, "has had an actor panic in the last ten minutes")
 		},

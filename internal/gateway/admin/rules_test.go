@@ -1,47 +1,12 @@
 package admin
 
 import (
-	"os"
-	"regexp"
 	"testing"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 )
-
-// judgedElsewhere has the alerts that package status covers without metrics, with the problem's code.
-var judgedElsewhere = map[string]string{
-	"KithDatabaseDown": "database", "KithDiskLow": "disk", "KithChangesDelayed": "fault", "KithHistoryStalled": "fault",
-	"KithRedisUnreachable": "redis", "KithCacheDown": "redis", "KithClusterSplit": "node_dead", "KithLinkDown": "link", "KithFileLimit": "files",
-}
-
-// beyondANode has the alerts that no node can judge, with the reason.
-var beyondANode = map[string]string{
-	"KithDown":     "it concerns the scrapes of Prometheus",
-	"KithAbsent":   "it concerns the scrapes of Prometheus",
-	"KithNoReaper": "it adds up the metrics of all nodes over five minutes",
-}
-
-func TestRules_CoverTheAlerts(t *testing.T) {
-	text, err := os.ReadFile("../../../configs/alerts.yaml")
-	require.NoError(t, err)
-	var alerts, covered []string
-	for _, m := range regexp.MustCompile(`- alert: (\w+)`).FindAllSubmatch(text, -1) {
-		alerts = append(alerts, string(m[1]))
-	}
-	for _, r := range rules {
-		if r.alert != "" {
-			covered = append(covered, r.alert)
-		}
-	}
-	for _, others := range []map[string]string{judgedElsewhere, beyondANode} {
-		for alert := range others {
-			covered = append(covered, alert)
-		}
-	}
-	require.ElementsMatch(t, alerts, covered)
-}
 
 // metricKey is a metric with at most one label.
 type metricKey struct{ name, label, value string }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/node/liveness"
 	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/node/peer"
@@ -49,11 +50,35 @@ func (c ClusterOverview) Serve() {
 
 // Cluster describes all nodes.
 func (c ClusterOverview) Cluster(ctx context.Context) (ports.ClusterInfo, error) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	view := c.Others.View()
+	replies, _ := statusCall.AskAll(ctx, c.Others.Peers, struct{}{})
+	return c.combine(view, replies), nil
+}
+
+// Own implements Reporter. It calls the other nodes only after a death, which one of them may know as a goodbye.
+func (c ClusterOverview) Own(ctx context.Context) ports.Health {
+	view, healthy := c.Others.View(), map[mesh.Node]nodeStatus{}
+	for _, m := range view.Others {
+		healthy[m.Node] = nodeStatus{Member: ports.Member{Instance: m.Instance, State: "live"}}
+	}
+	h := c.combine(view, healthy).Health
+	isDeath := func(p ports.Problem) bool { return p.Code == "node_dead" }
+	if slices.ContainsFunc(h.Problems, isDeath) {
+		all, _ := c.Cluster(ctx) // it does not fail
+		h.Problems = slices.DeleteFunc(h.Problems, func(p ports.Problem) bool { return isDeath(p) && !slices.Contains(all.Health.Problems, p) })
+	}
+	return h
+}
+
+// combine describes this node, and the others by their replies.
+func (c ClusterOverview) combine(view *cluster.View, replies map[mesh.Node]nodeStatus) ports.ClusterInfo {
 	info := c.registry()
 	own := nodeStatus{Member: info.Members[0], Problems: info.Health.Problems, Warnings: info.Health.Warnings}
 	c.addPeers(&own)
 	info.Members[0], info.Health.Problems, info.Health.Warnings = own.Member, own.Problems, own.Warnings
-	answers := addStatus(ctx, c.Others, &info)
+	answers := addStatus(c.Others, view, replies, &info)
 	for _, m := range info.Members {
 		if name := m.Instance.Name; m.State == "dead" || m.State == "suspect" && !slices.Contains(info.Partial, name) {
 			own.Dead = append(own.Dead, name)
@@ -62,7 +87,7 @@ func (c ClusterOverview) Cluster(ctx context.Context) (ports.ClusterInfo, error)
 	own.Unlinked = append(own.Unlinked, info.Partial...)
 	answers[own.Member.Instance.Name] = own
 	info.Health.Problems = append(info.Health.Problems, peerProblems(answers)...)
-	return c.judge(info), nil
+	return c.judge(info)
 }
 
 // addPeers completes this node's status with what it knows of the others. It calls none of them.
@@ -96,11 +121,8 @@ func (c ClusterOverview) addPeers(s *nodeStatus) {
 const statusTimeout = liveness.AskWithin + time.Second
 
 // addStatus completes info with the other nodes, and returns their answers by name.
-func addStatus(ctx context.Context, o *membership.Others, info *ports.ClusterInfo) map[string]nodeStatus {
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-	defer cancel()
-	view, answers := o.View(), map[string]nodeStatus{}
-	replies, _ := statusCall.AskAll(ctx, o.Peers, struct{}{})
+func addStatus(o *membership.Others, view *cluster.View, replies map[mesh.Node]nodeStatus, info *ports.ClusterInfo) map[string]nodeStatus {
+	answers := map[string]nodeStatus{}
 	for _, m := range view.Others {
 		if !m.Here() {
 			continue

@@ -1,7 +1,9 @@
 package status
 
 import (
+	"maps"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -59,5 +61,14 @@ func TestHealth_Limits(t *testing.T) {
 		if found := c.ownProblems(usage, false); assert.Len(t, found, 1) {
 			assert.Equal(t, code, found[0].Code)
 		}
+	}
+}
+
+func TestGauge_OnlyALongStartIsAProblem(t *testing.T) {
+	h := ports.Health{Problems: []ports.Problem{{Code: "starting"}, {Code: "cpu"}, {Code: "new"}}, Warnings: []ports.Problem{{Code: "database"}}}
+	for uptime, start := range map[time.Duration]string{time.Minute: "info", usualStart: "critical"} {
+		all := series(h, uptime)
+		maps.DeleteFunc(all, func(_ raised, value float64) bool { return value == 0 })
+		assert.Equal(t, map[raised]float64{{"starting", start}: 1, {"cpu", "warning"}: 1, {"new", "critical"}: 1, {"database", "warning"}: 1}, all)
 	}
 }

@@ -43,6 +43,14 @@ func (c Overview) Cluster(context.Context) (ports.ClusterInfo, error) {
 	return c.judge(describe(c.status(nil, false))), nil
 }
 
+// Own implements Reporter.
+func (c Overview) Own(context.Context) ports.Health {
+	return c.judge(describe(c.status(nil, false))).Health
+}
+
+// Own implements Reporter.
+func (c RedisOverview) Own(context.Context) ports.Health { return c.judge(c.registry()).Health }
+
 // Cluster also describes what this node's reaper sees of all nodes.
 func (c RedisOverview) Cluster(context.Context) (ports.ClusterInfo, error) {
 	return c.judge(c.registry()), nil

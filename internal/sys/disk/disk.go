@@ -13,7 +13,7 @@ type Space struct {
 	Size uint64
 }
 
-// Low reports whether less than a tenth and less than 10 GiB are free, like the alert KithDiskLow.
+// Low reports whether less than a tenth and less than 10 GiB are free.
 func (s Space) Low() bool { return s.Free < min(s.Size/10, 10<<30) }
 
 // Of measures the file system that holds path, or would hold it once created.

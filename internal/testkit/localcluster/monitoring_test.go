@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -54,12 +53,6 @@ func checkDashboard(t *testing.T, c *Cluster) {
 	require.NoError(t, json.Unmarshal([]byte(readConfig(t, "grafana.json")), &dashboard))
 	require.NotEmpty(t, dashboard.Panels)
 	queries := regexp.MustCompile(`\b(kith|process)_\w+`).FindAllString(readConfig(t, "alerts.yaml"), -1)
-	// A cluster has neither SQLite nor node.https. The tests of node compare the manual with all metrics.
-	queries = slices.DeleteFunc(queries, func(name string) bool {
-		single := strings.HasPrefix(name, "kith_disk_") || strings.HasPrefix(name, "kith_certificate_")
-		onlyInAFault := name == "kith_store_table_locked" || name == "kith_durable_overdue_seconds"
-		return (single || onlyInAFault) && strings.Contains(readConfig(t, "../docs/metrics.md"), "`"+name+"`")
-	})
 	for _, panel := range dashboard.Panels {
 		for _, target := range panel.Targets {
 			queries = append(queries, strings.NewReplacer("$instance", ".+", "$__rate_interval", "1m").Replace(target.Expr))
