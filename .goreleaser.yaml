@@ -24,6 +24,7 @@ nfpms:
       - {src: configs/debian/package.conf, dst: /usr/lib/systemd/system/kith.service.d/package.conf}
       - {src: configs/kith.example.yaml, dst: /usr/share/doc/kith/kith.example.yaml}
       - {src: configs/nginx.conf, dst: /usr/share/doc/kith/nginx.conf}
+      - {src: configs/haproxy.cfg, dst: /usr/share/doc/kith/haproxy.cfg}
       - {src: configs/alerts.yaml, dst: /usr/share/doc/kith/alerts.yaml}
       - {src: configs/grafana.json, dst: /usr/share/doc/kith/grafana.json}
       - {src: LICENSE, dst: /usr/share/doc/kith/copyright}

@@ -7,3 +7,8 @@ import _ "embed"
 //
 //go:embed nginx.conf
 var Nginx string
+
+// HAProxy is the same for HAProxy.
+//
+//go:embed haproxy.cfg
+var HAProxy string

@@ -131,7 +131,7 @@ func (m *clusterMode) openRouter(context.Context) (closer, error) {
 	}, n.metrics)
 	n.histories.Join(m.others.Peers, database.Cluster{View: m.others.View, Route: m.router.Route})
 	n.alerts.Join(m.router)
-	n.router, n.ready.SteppedDown = m.router, m.router.SteppedDown
+	n.router, n.ready.SteppedDown, n.ready.Unfit = m.router, m.router.SteppedDown, m.router.RefusesLogins
 	p := n.opt.probe
 	p.Others, p.Router, p.Homes, p.Cache, p.Place = m.others, m.router, m.homes, m.cache, m.place
 	stopPrompts := n.prompter.Start(m.others.Peers, n.common.Changes)

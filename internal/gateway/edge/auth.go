@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -78,6 +79,7 @@ type Auth struct {
 	parser           *jwt.Parser
 	algorithms       []string
 	refusals         *Refusals
+	outvoted         *atomic.Bool                 // see SetOutvoted
 	provider         *ProviderKeys                // nil = no JWKS URL
 	stored           func(presence.PublicID) bool // see WithStoredUsers; may be nil
 }
@@ -94,7 +96,7 @@ func NewAuth(cfg AuthConfig) (*Auth, error) {
 	case len(secret) < MinSecret && !cfg.Dev:
 		faults = append(faults, fmt.Errorf("auth.hs256_secret has %d bytes and needs at least %d; generate one with: openssl rand -hex 32", len(secret), MinSecret))
 	}
-	a := &Auth{secret: secret, audience: cfg.Audience, audiences: Audiences(cfg.Audience), issuer: cfg.Issuer, refusals: new(Refusals)}
+	a := &Auth{secret: secret, audience: cfg.Audience, audiences: Audiences(cfg.Audience), issuer: cfg.Issuer, refusals: new(Refusals), outvoted: new(atomic.Bool)}
 	if len(secret) > 0 || len(cfg.OldSecrets) > 0 {
 		a.algorithms = append(a.algorithms, jwt.SigningMethodHS256.Alg())
 	}
@@ -205,6 +207,20 @@ func (a *Auth) APIKey(key string) bool {
 // HS256 or a key of the identity provider, with a sub that is a public id, an exp, and
 // optionally nbf and iat. The error is also an ErrUnavailable if a retry may succeed.
 func (a *Auth) User(token string, now time.Time) (Claims, error) {
+	claims, err := a.check(token, now)
+	if err != nil && a.outvoted.Load() {
+		return Claims{}, errOutvoted
+	}
+	return claims, err
+}
+
+var errOutvoted = &tokenError{sentence: "this node cannot verify tokens as the other nodes do; try again", temporary: true}
+
+// SetOutvoted says whether the node's settings or clock differ from those of most nodes. No refusal
+// is final meanwhile, because clients do not retry a refused token.
+func SetOutvoted(a *Auth, outvoted bool) { a.outvoted.Store(outvoted) }
+
+func (a *Auth) check(token string, now time.Time) (Claims, error) {
 	token = strings.TrimSpace(token) // one that was read from a file ends with a line break
 	switch {
 	case token == "":

@@ -272,6 +272,8 @@ func (n *fakeNode) NotReady() string {
 	return n.why
 }
 
+func (n *fakeNode) RefusesLogins() bool { return false }
+
 func (n *fakeNode) NotReadyApartFromOutage() string { return n.NotReady() }
 func (n *fakeNode) Fault() string                   { return "" }
 

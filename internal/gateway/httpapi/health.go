@@ -26,7 +26,8 @@ type healthOutput struct {
 }
 
 type readyInput struct {
-	Outage string `query:"outage" enum:"ok" doc:"With ok, the node stays ready while the only reason is store_down and no other node reaches the database, or is auth_differs"`
+	Outage string `query:"outage" enum:"ok" doc:"With ok, the node stays ready while the only reason is store_down and no other node reaches the database"`
+	Logins string `query:"logins" enum:"all" doc:"With all, a node that has no links or lacks auth.auto_create reports refuses_logins"`
 }
 
 type readyOutput struct {
@@ -37,7 +38,7 @@ type readyOutput struct {
 // ReadyBody says whether a node should get new clients.
 type ReadyBody struct {
 	Ready  bool   `json:"ready"`
-	Reason string `json:"reason,omitempty" enum:"starting,draining,fenced,store_down,changes_delayed,paused,history_stalled,privilege_missing,clock_skewed,auth_differs" doc:"Why the node is not ready"`
+	Reason string `json:"reason,omitempty" enum:"starting,draining,fenced,store_down,changes_delayed,paused,history_stalled,privilege_missing,clock_skewed,auth_differs,refuses_logins" doc:"Why the node is not ready"`
 }
 
 func (p *publicAPI) registerHealth() {
@@ -66,7 +67,11 @@ func (p *publicAPI) registerHealth() {
 		if in.Outage == "ok" {
 			notReady = p.ports.Readiness.NotReadyApartFromOutage
 		}
-		if why := notReady(); why != "" {
+		why := notReady()
+		if why == "" && in.Logins == "all" && p.ports.Readiness.RefusesLogins() {
+			why = "refuses_logins"
+		}
+		if why != "" {
 			if why == ports.StoreFull {
 				why = "store_down"
 			}

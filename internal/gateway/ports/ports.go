@@ -200,6 +200,8 @@ type DetailedReadiness interface {
 	Readiness
 	// NotReadyApartFromOutage is NotReady, but ignores a database that no node is known to reach.
 	NotReadyApartFromOutage() string
+	// RefusesLogins reports that a ready node refuses some logins that other nodes may accept.
+	RefusesLogins() bool
 	// Fault returns the worst fault that pings do not show, such as PrivilegeMissing, or "".
 	Fault() string
 }

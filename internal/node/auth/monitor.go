@@ -23,6 +23,7 @@ const (
 // Monitor keeps a node's signing keys current, and finds out whether the node refuses tokens that
 // its peers accept. Its verdict depends on the node's own checks, never on the tokens of clients.
 type Monitor struct {
+	auth     *edge.Auth
 	settings profile
 	keys     *edge.ProviderKeys // nil = no identity provider
 	now      func() time.Time
@@ -61,7 +62,7 @@ type verdict struct {
 
 // NewMonitor returns the monitor of auth, which was made from cfg.
 func NewMonitor(auth *edge.Auth, cfg *config.Config, now func() time.Time) *Monitor {
-	m := &Monitor{settings: profileOf(cfg), keys: edge.ProviderKeysOf(auth), now: now, started: time.Now(), peers: func() []asker { return nil }}
+	m := &Monitor{auth: auth, settings: profileOf(cfg), keys: edge.ProviderKeysOf(auth), now: now, started: time.Now(), peers: func() []asker { return nil }}
 	m.verdict.Store(&verdict{})
 	return m
 }
@@ -138,6 +139,7 @@ func (m *Monitor) compare(ctx context.Context, peers []asker) {
 	}
 	v.refusesNewUsers = slices.ContainsFunc(profiles, own.refusesNewUsers)
 	v.outvotedOnNewUsers = outvoted(&own, profiles, (*profile).refusesNewUsers) != nil
+	edge.SetOutvoted(m.auth, v.outvoted != "" || v.skewed)
 	m.verdict.Store(&v)
 }
 

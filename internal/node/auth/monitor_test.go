@@ -60,6 +60,7 @@ func TestOnlyAMinorityIsOutvoted(t *testing.T) {
 			cfg.Auth.HS256Secret, cfg.Auth.OldSecrets = secretOf(current), old
 		}
 	}
+	next := func(cfg *config.Config, _ *time.Duration) { cfg.Auth.NextSecret = secretOf("b") }
 	creates := func(cfg *config.Config, _ *time.Duration) { cfg.Auth.AutoCreate = true }
 	clock := func(d time.Duration) change { return func(_ *config.Config, ahead *time.Duration) { *ahead = d } }
 	for name, c := range map[string]struct {
@@ -69,6 +70,7 @@ func TestOnlyAMinorityIsOutvoted(t *testing.T) {
 		"equal nodes":            {[]change{same, same, same}, "---"},
 		"another secret":         {[]change{same, same, secrets("b")}, "--s"},
 		"a rotation":             {[]change{same, same, secrets("b", secretOf("a"))}, "--w"},
+		"a secret's second step": {[]change{next, next, secrets("b")}, "--w"},
 		"three secrets":          {[]change{same, secrets("b"), secrets("c")}, "www"},
 		"two nodes":              {[]change{same, secrets("b")}, "ww"},
 		"two against two":        {[]change{same, same, secrets("b"), secrets("b")}, "wwww"},

@@ -150,7 +150,7 @@ func Open(cfg Config, p Ports, reg prometheus.Registerer) *Router {
 		unsent: map[presence.UserID]forwarded{},
 	}
 	p.Directory.router.Store(r)
-	p.Cap.RefuseWhile(r.refusesLogins)
+	p.Cap.RefuseWhile(r.RefusesLogins)
 	offerCall.Handle(p.Peers, r.answerOffer)
 	handOversCall.Handle(p.Peers, r.answerHandOvers)
 	forwardCall.Handle(p.Peers, r.takeReport)

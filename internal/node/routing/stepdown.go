@@ -71,9 +71,9 @@ func (r *Router) SteppedDown() bool { return r.steppedDown.Load() }
 // yielding reports whether this node gives its users to others, and takes none.
 func (r *Router) yielding() bool { return r.draining.Load() || r.steppedDown.Load() }
 
-// refusesLogins reports whether this node is ready, but refuses some logins that the others accept.
+// RefusesLogins reports whether this node is ready, but refuses some logins that the others accept.
 // It would stay the emptiest node, and so get every retry of those.
-func (r *Router) refusesLogins() bool { return r.Health.RefusesNewUsers() || r.cutOff() }
+func (r *Router) RefusesLogins() bool { return r.Health.RefusesNewUsers() || r.cutOff() }
 
 // cutOff reports whether this node has no link to any other, although gossip shows several. It then
 // cannot admit a user who has a home elsewhere. It remains ready, because without links it cannot

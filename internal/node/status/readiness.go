@@ -46,6 +46,8 @@ type Readiness struct {
 	Choices Choices
 	// SteppedDown reports that the node has passed its users on; nil = a single node.
 	SteppedDown func() bool
+	// Unfit reports that the node refuses some logins that others may accept; nil = a single node.
+	Unfit func() bool
 	// Fenced reports that Redis has not heard this node for too long; nil = there is
 	// no Redis, or the node is in a cluster, where a Redis outage must not remove every
 	// node from the load balancer.
@@ -93,11 +95,7 @@ func (r *Readiness) NotReadyApartFromOutage() string {
 	outage := r.down != "" && !r.alone
 	r.mu.Unlock()
 	if !outage {
-		// An orchestrator would stop a rollout that replaces a leaked secret at its first node.
-		if why := r.NotReady(); why != authDiffers {
-			return why
-		}
-		return ""
+		return r.NotReady()
 	}
 	if why := r.stage(); why != "" {
 		return why
@@ -111,6 +109,9 @@ func (r *Readiness) NotReadyApartFromOutage() string {
 	}
 	return ""
 }
+
+// RefusesLogins implements ports.DetailedReadiness.
+func (r *Readiness) RefusesLogins() bool { return r.Unfit != nil && r.Unfit() }
 
 // SetAloneWithoutStore implements routing.Health.
 func (r *Readiness) SetAloneWithoutStore(alone bool) {

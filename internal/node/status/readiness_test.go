@@ -132,9 +132,9 @@ func (fixedTokens) RefusesNewUsers() bool     { return false }
 func (fixedTokens) Findings() []ports.Finding { return nil }
 
 func TestReadiness_AnOutvotedNodeTakesNoClientsBeforeItStepsDown(t *testing.T) {
-	for tokens, want := range map[fixedTokens]struct{ reason, forRollouts, problem string }{
-		{mismatch: "auth.issuer"}: {"auth_differs", "", "because of its auth.issuer;"},
-		{skewed: true}:            {"clock_skewed", "clock_skewed", "run NTP"},
+	for tokens, want := range map[fixedTokens]struct{ reason, problem string }{
+		{mismatch: "auth.issuer"}: {"auth_differs", "because of its auth.issuer;"},
+		{skewed: true}:            {"clock_skewed", "run NTP"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := &Readiness{Ping: new(pingedStore).ping, Work: Work{Changes: new(follower), Tokens: tokens}, SteppedDown: func() bool { return false }}
@@ -144,7 +144,7 @@ func TestReadiness_AnOutvotedNodeTakesNoClientsBeforeItStepsDown(t *testing.T) {
 			synctest.Wait()
 			require.Equal(t, want.reason, r.NotReady())
 			require.Equal(t, want.reason, Admission{Of: r}.NotReady())
-			require.Equal(t, want.forRollouts, r.NotReadyApartFromOutage())
+			require.Equal(t, want.reason, r.NotReadyApartFromOutage())
 			require.Contains(t, r.Problem(), want.problem)
 		})
 	}

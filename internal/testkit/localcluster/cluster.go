@@ -27,12 +27,13 @@ var Programs = map[string]string{"redis-server": "redis-server", "postgres": "po
 // Options configures a Cluster.
 type Options struct {
 	Binary   string // absolute path of the kith command
-	Listen   string // address of nginx; "" = a spare loopback port
+	Listen   string // address of the balancer; "" = a spare loopback port
 	Settings string // additional YAML sections for all nodes
 	Cluster  string // more keys of the section cluster, each after a comma
 	Single   bool   // one node on SQLite without Redis, for comparison
 	Standby  bool   // PostgreSQL has a synchronous standby, and store.url lists both
 	Sentinel bool   // a sentinel monitors Redis, and redis.url names the sentinel
+	HAProxy  bool   // it is the balancer, instead of nginx
 	Archive  bool   // SeaweedFS holds the archive of history
 	Nodes    int    // at the start; 0 = 3
 	// Env has additional environment variables for the nodes and commands.
@@ -51,7 +52,7 @@ type Host struct{ Namespace, IP string }
 // Cluster is a running cluster.
 type Cluster struct {
 	Dir      string // holds the configuration, and a directory with a log for each process
-	URL      string // of nginx
+	URL      string // of the balancer
 	RedisURL string // of the primary
 	APIKey   string
 	Nodes    []*Node
@@ -59,9 +60,9 @@ type Cluster struct {
 	Redis, Postgres, Standby, SeaweedFS *servers.Process
 	S3URL                               string // the endpoint of SeaweedFS
 
-	opt             Options
-	auth            *edge.Auth
-	nginx, sentinel *servers.Process
+	opt                Options
+	auth               *edge.Auth
+	balancer, sentinel *servers.Process
 
 	primaryURL, standbyURL, sentinelAddress string
 }
@@ -108,8 +109,8 @@ func Start(ctx context.Context, opt Options) (_ *Cluster, err error) {
 			return nil, err
 		}
 	}
-	if err := c.startNginx(ctx); err != nil {
-		return nil, fmt.Errorf("start nginx: %w", err)
+	if err := c.startBalancer(ctx); err != nil {
+		return nil, fmt.Errorf("start the balancer: %w", err)
 	}
 	for _, n := range c.Nodes {
 		if err := n.Start(ctx); err != nil {
@@ -137,7 +138,7 @@ func (c *Cluster) Close() {
 		}
 	}
 	var stopping sync.WaitGroup
-	for _, p := range []*servers.Process{c.nginx, c.sentinel, c.Redis, c.Postgres, c.Standby, c.SeaweedFS} {
+	for _, p := range []*servers.Process{c.balancer, c.sentinel, c.Redis, c.Postgres, c.Standby, c.SeaweedFS} {
 		if p != nil {
 			stopping.Go(p.Stop)
 		}
@@ -149,7 +150,7 @@ func (c *Cluster) Close() {
 // Config returns the path of the configuration file that all nodes share.
 func (c *Cluster) Config() string { return filepath.Join(c.Dir, "kith.yaml") }
 
-// SocketURL returns the WebSocket URL behind nginx.
+// SocketURL returns the WebSocket URL behind the balancer.
 func (c *Cluster) SocketURL() string { return "ws" + strings.TrimPrefix(c.URL, "http") + "/v1/ws" }
 
 // Token returns a user token that is valid for a day.

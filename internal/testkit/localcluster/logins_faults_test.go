@@ -14,30 +14,16 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
 
-// TestFault_Logins gives the emptiest node a fault while it is ready. Clients must still get in through nginx.
+// TestFault_Logins gives the emptiest node a fault while it is ready. Clients must still get in through the balancer.
 func TestFault_Logins(t *testing.T) {
 	t.Parallel()
-	t.Run("NoLinkToTheHome", func(t *testing.T) {
-		c := start(t, namespaces(t, 3))
-		users := occupyTwoNodes(t, c)
-		defer cutLinks(t, c.Nodes[2], "drop")()
-		requireSecondDevices(t, c, users)
-		c.statusSays(t, 25*time.Second, "Degraded.*no working link to node n3")
-	})
-	t.Run("NoLinksAtAll", func(t *testing.T) {
-		c := start(t, namespaces(t, 3))
-		for _, n := range c.Nodes {
-			defer cutLinks(t, n, "drop")()
-		}
-		time.Sleep(20 * time.Second) // the keepalives are overdue
-		t.Logf("RESULT %s: the slowest login took %v", t.Name(), signInAll(t, c, []string{"ann", "bob", "cy"}, "phone"))
-		for _, n := range c.Nodes {
-			assert.True(t, n.isReady(t.Context()), n.Name)
-		}
-	})
+	for name, haproxy := range map[string]bool{"Nginx": false, "HAProxy": true} {
+		t.Run(name, func(t *testing.T) { loginsWithoutLinks(t, haproxy) })
+	}
 	t.Run("NoDatabaseConnection", func(t *testing.T) {
 		c := start(t, Options{})
 		c.sql(t, "CREATE ROLE odd LOGIN IN ROLE "+c.sql(t, "SELECT current_user"))
@@ -55,7 +41,35 @@ func TestFault_Logins(t *testing.T) {
 	})
 }
 
-// occupyTwoNodes signs users in through nginx, and restarts the third node, which is then the emptiest.
+func loginsWithoutLinks(t *testing.T, haproxy bool) {
+	cluster := func(t *testing.T) *Cluster {
+		opt := namespaces(t, 3)
+		if opt.HAProxy = haproxy; haproxy {
+			require.NoError(t, servers.Require(t.Context(), t.Output(), map[string]string{"haproxy": "haproxy"}))
+		}
+		return start(t, opt)
+	}
+	t.Run("NoLinkToTheHome", func(t *testing.T) {
+		c := cluster(t)
+		users := occupyTwoNodes(t, c)
+		defer cutLinks(t, c.Nodes[2], "drop")()
+		requireSecondDevices(t, c, users)
+		c.statusSays(t, 25*time.Second, "Degraded.*no working link to node n3")
+	})
+	t.Run("NoLinksAtAll", func(t *testing.T) {
+		c := cluster(t)
+		for _, n := range c.Nodes {
+			defer cutLinks(t, n, "drop")()
+		}
+		time.Sleep(20 * time.Second) // the keepalives are overdue
+		t.Logf("RESULT %s: the slowest login took %v", t.Name(), signInAll(t, c, []string{"ann", "bob", "cy"}, "phone"))
+		for _, n := range c.Nodes {
+			assert.True(t, n.isReady(t.Context()), n.Name)
+		}
+	})
+}
+
+// occupyTwoNodes signs users in through the balancer, and restarts the third node, which is then the emptiest.
 func occupyTwoNodes(t *testing.T, c *Cluster) (users []string) {
 	for i := range 12 {
 		users = append(users, fmt.Sprint("user", i))
@@ -63,7 +77,7 @@ func occupyTwoNodes(t *testing.T, c *Cluster) (users []string) {
 	signInAll(t, c, users, "phone")
 	restart(t, c.Nodes[2])
 	probes := 0
-	eventually(t, patience, func() error { // nginx avoids a node for a while after it has failed
+	eventually(t, patience, func() error { // a balancer avoids a node for a while after it has failed
 		probes++
 		probe := fmt.Sprint("probe", probes)
 		signInAll(t, c, []string{probe}, "phone")
@@ -81,7 +95,7 @@ func requireSecondDevices(t *testing.T, c *Cluster, users []string) {
 	t.Logf("RESULT %s: the slowest login took %v", t.Name(), slowest)
 }
 
-// signInAll connects a device of each user through nginx, until the test ends. The SDK retries.
+// signInAll connects a device of each user through the balancer, until the test ends. The SDK retries.
 func signInAll(t *testing.T, c *Cluster, users []string, device string) (slowest time.Duration) {
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)

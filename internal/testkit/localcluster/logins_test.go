@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -17,6 +18,8 @@ import (
 	"github.com/coder/websocket/wsjson"
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 const appOrigin = "https://app.example.com"
@@ -31,7 +34,7 @@ type loginRig struct {
 	users        int
 }
 
-func startLoginRig(t *testing.T) *loginRig {
+func startLoginRig(t *testing.T, opt Options) *loginRig {
 	r := &loginRig{key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))}
 	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		tenants := map[string]ed25519.PrivateKey{"/keys": r.key, "/staging": ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, ed25519.SeedSize))}
@@ -49,7 +52,8 @@ func startLoginRig(t *testing.T) *loginRig {
 		"KITH_AUTH_JWKS_URL=" + provider.URL + "/keys", "KITH_AUTH_AUDIENCE=kith", "KITH_AUTH_ISSUER=provider",
 		"KITH_GATEWAY_ORIGINS=" + appOrigin, "KITH_NODE_DRAIN_WITHIN=5s",
 	}
-	r.Cluster = start(t, Options{Env: r.env})
+	opt.Env = r.env
+	r.Cluster = start(t, opt)
 	return r
 }
 
@@ -71,7 +75,7 @@ func (r *loginRig) restart(t *testing.T, n *Node, env ...string) {
 	})
 }
 
-// signIn connects a new user to a node or to nginx. The socket stays open until the test ends.
+// signIn connects a new user to a node or to the balancer. The socket stays open until the test ends.
 func (r *loginRig) signIn(t *testing.T, url string) (*websocket.Conn, error) {
 	r.users++
 	token := jwt.NewWithClaims(jwt.SigningMethodEdDSA, jwt.MapClaims{
@@ -98,7 +102,7 @@ func (r *loginRig) signIn(t *testing.T, url string) (*websocket.Conn, error) {
 	return ws, nil
 }
 
-// requireLogins signs in twelve clients through nginx. It limits attempts rather than time: at the
+// requireLogins signs in twelve clients through the balancer. It limits attempts rather than time: at the
 // pace of eventually, they take 5 s on an idle machine.
 func (r *loginRig) requireLogins(t *testing.T) {
 	t.Helper()
@@ -132,7 +136,7 @@ func (r *loginRig) requireStatus(t *testing.T, text string) {
 	t.Logf("kith status said %q after %v", text, took)
 }
 
-// requireTrackerSOS starts an SOS through nginx with a new device key.
+// requireTrackerSOS starts an SOS through the balancer with a new device key.
 func (r *loginRig) requireTrackerSOS(t *testing.T) {
 	t.Helper()
 	r.users++
@@ -160,7 +164,7 @@ func requireSocketSOS(t *testing.T, ws *websocket.Conn) {
 }
 
 func TestOneNodeCannotStopLogins(t *testing.T) {
-	r := startLoginRig(t)
+	r := startLoginRig(t, Options{})
 	odd := r.Nodes[2]
 	// The other nodes get a client each, so that a restarted node is the emptiest.
 	occupy := func(t *testing.T) (last *websocket.Conn) {
@@ -222,24 +226,39 @@ func TestOneNodeCannotStopLogins(t *testing.T) {
 	})
 }
 
+func TestHAProxyAvoidsABadNode(t *testing.T) {
+	servers.Need(t, "haproxy")
+	r := startLoginRig(t, Options{HAProxy: true})
+	odd := r.Nodes[2]
+	served := func(t *testing.T) {
+		r.requireLogins(t)
+		r.requireTrackerSOS(t)
+	}
+	t.Run("frozen", func(t *testing.T) {
+		odd.Signal(syscall.SIGSTOP)
+		defer odd.Signal(syscall.SIGCONT)
+		served(t)
+	})
+	t.Run("a wrong secret", func(t *testing.T) {
+		r.restart(t, odd, "KITH_AUTH_HS256_SECRET="+strings.Repeat("typo", 8))
+		token, err := r.Token("ann")
+		require.NoError(t, err)
+		require.ErrorContains(t, call(t.Context(), http.MethodGet, "http://"+odd.Public+"/v1/me", token, nil, nil), "503")
+		eventually(t, patience, func() error { return readiness(t, odd, false) })
+		require.ErrorContains(t, call(t.Context(), http.MethodGet, "http://"+odd.Public+"/readyz?outage=ok", "", nil, nil), "auth_differs")
+		served(t)
+	})
+	t.Run("no auth.auto_create", func(t *testing.T) {
+		r.restart(t, odd, "KITH_AUTH_AUTO_CREATE=false")
+		require.NoError(t, readiness(t, odd, true))
+		require.ErrorContains(t, call(t.Context(), http.MethodGet, "http://"+odd.Public+"/readyz?logins=all", "", nil, nil), "refuses_logins")
+		served(t)
+	})
+}
+
 func readiness(t *testing.T, n *Node, want bool) error {
 	if n.isReady(t.Context()) != want {
 		return fmt.Errorf("the readiness of %s is not %v", n.Name, want)
 	}
 	return nil
-}
-
-// A node that is full, paused or above a rate limit stays ready, and refuses the upgrade.
-func TestNginxAvoidsAReadyNodeThatRefusesSockets(t *testing.T) {
-	for _, status := range []int{http.StatusServiceUnavailable, http.StatusForbidden} {
-		t.Run(fmt.Sprint(status), func(t *testing.T) {
-			var served atomic.Int32
-			c := behindNginx(t, echo(&served), echo(&served), func(w http.ResponseWriter, r *http.Request) {
-				if r.URL.Path == "/v1/ws" {
-					w.WriteHeader(status)
-				}
-			})
-			require.Equal(t, callEach(t, c, map[string]string{"/v1/ws": "GET"}), served.Load())
-		})
-	}
 }

@@ -1,42 +1,17 @@
 package localcluster
 
 import (
-	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 
 	"github.com/kith-nearby/kith/configs"
-	"github.com/kith-nearby/kith/internal/testkit/port"
-	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 // exampleServers matches the servers of one upstream group in the example configuration.
 var exampleServers = regexp.MustCompile(`( *server n\d\.example\.com:8080 .*\n)+`)
-
-func (c *Cluster) startNginx(ctx context.Context) (err error) {
-	if c.opt.Listen == "" {
-		if c.opt.Listen, err = port.Spare(); err != nil {
-			return err
-		}
-	}
-	c.URL = "http://" + c.opt.Listen
-	dir := filepath.Join(c.Dir, "nginx")
-	if err := os.Mkdir(dir, 0o700); err != nil {
-		return err
-	}
-	if err := c.writeNginxConfig(); err != nil {
-		return err
-	}
-	cmd := exec.Command(servers.Find("nginx"), "-p", dir, "-c", "nginx.conf", "-g", "daemon off; pid nginx.pid; error_log stderr;")
-	if c.nginx, err = servers.Launch(cmd, dir); err != nil {
-		return err
-	}
-	return c.nginx.Ready(ctx, func() bool { return servers.Status(ctx, c.URL+"/healthz") != 0 })
-}
 
 // writeNginxConfig adapts the example configuration to the cluster's addresses, and moves
 // nginx's temporary directories to where an ordinary user can create them.

@@ -165,13 +165,13 @@ func (c *checklist) eventually(script, pattern string) {
 }
 
 func (c *checklist) proxy() {
-	require.NoError(c.t, c.startNginx(c.t.Context()))
+	require.NoError(c.t, c.startBalancer(c.t.Context()))
 	address := c.spare()
 	c.changes = append(c.changes, "listen 443", "listen "+address, "kith.example.com", address)
 	blocks := c.blocks(5, 2)
 	plain := c.run("cat nginx/nginx.conf")
 	c.write("nginx/nginx.conf", strings.Replace(plain, "listen "+c.opt.Listen+";", blocks[0], 1))
-	c.nginx.Signal(syscall.SIGHUP)
+	c.balancer.Signal(syscall.SIGHUP)
 	c.eventually(blocks[1], `"accepted":1`)
 }
 

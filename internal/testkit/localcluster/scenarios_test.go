@@ -112,7 +112,7 @@ func (s *stage) resize(nodes int) {
 
 func (c *Cluster) reloadNginx(t *testing.T) {
 	require.NoError(t, c.writeNginxConfig())
-	c.nginx.Signal(syscall.SIGHUP)
+	c.balancer.Signal(syscall.SIGHUP)
 }
 
 // awaitShare waits up to a minute for a node to have a share of the sockets.

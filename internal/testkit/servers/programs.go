@@ -44,6 +44,7 @@ var Programs = []Program{
 	{Name: "erl", Debian: "erlang-base", Minimum: "25", version: erlangVersion},                // Debian 12
 	{Name: "etcd", Debian: "etcd-server", Minimum: "3.4"},                                      // Debian 12
 	{Name: "git", Debian: "git"},
+	{Name: "haproxy", Debian: "haproxy", Minimum: "2.6", version: []string{"-v"}}, // Debian 12
 	{Name: "json.jar", Debian: "libandroid-json-org-java", file: "/usr/share/java/json.jar"},
 	{Name: "kotlinc", Conda: []string{"kotlin"}},
 	{Name: "nginx", Debian: "nginx-light", Minimum: "1.15.3", version: []string{"-v"}}, // keepalive_timeout in an upstream
