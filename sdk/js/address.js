@@ -17,7 +17,7 @@ export function apiURL(socket, below) {
   return `http${host}${path.replace(/ws$/, "")}${below}`;
 }
 
-/** Where the same node answers /v1/me, or a path below it. */
+/** Where the same node answers /v1/me, or a path below it. @param {string} socket @param {string[]} [below] @param {string} [cursor] */
 export function meURL(socket, below = [], cursor = undefined) {
   const url = apiURL(socket, ["me", ...below.map(encodeURIComponent)].join("/"));
   return cursor === undefined ? url : `${url}?cursor=${encodeURIComponent(cursor)}`;

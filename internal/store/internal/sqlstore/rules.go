@@ -40,10 +40,12 @@ func (db *DB) Rules(ctx context.Context, user presence.UserID) (*model.Rules, er
 		share  model.Share
 		flag   bool // a match, or a hide in a room
 	}
-	rows, err := readRows(ctx, db, func(r *row) []any {
+	var rows []row
+	query := collect(&rows, func(r *row) []any {
 		return []any{&r.kind, &r.id, &r.public, &r.share.Mode, &r.share.Until, &r.share.Then, &r.flag}
 	}, db.selectRules(), int64(user))
-	if err != nil {
+	// In the queue of lookUp, it would delay the other reads of the same login.
+	if err := db.readBatch(ctx, query); err != nil {
 		return nil, err
 	}
 	rules := new(model.Rules)
