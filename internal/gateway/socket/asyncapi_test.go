@@ -246,6 +246,7 @@ func serverFrames() map[string][2][]byte {
 			wire.AppendAlert(nil, &model.Alert{Kind: model.SOSAlert, User: "bob", On: true, Located: true, Accuracy: 5, Pressed: 1, SeenBy: "ann cy"}),
 			wire.AppendAlert(nil, &model.Alert{Kind: model.SOSAlert, User: "bob"}),
 		},
+		"allowed": allowedFrames(),
 		"self": {
 			wire.AppendSelf(nil, &model.Self{Position: &presence.Position{Accuracy: 5}, Device: `my "phone"`, Until: 1}),
 			wire.AppendSelf(nil, &model.Self{}),
@@ -368,4 +369,15 @@ func TestHT8_AsyncAPITables(t *testing.T) {
 		require.Contains(t, doc.Components.Messages, name)
 	}
 	require.Len(t, doc.Components.Messages, len(doc.Channels["socket"].Messages))
+}
+
+// allowedFrames returns the members that either kind of `allowed` frame has, and those that both have.
+func allowedFrames() [2][]byte {
+	timed := model.Share{Until: 1, Then: presence.Area}
+	grants := []model.Grant{{To: "a", Share: timed}, {To: "b"}}
+	allowed := &model.Allowed{Friends: timed, Exceptions: append(grants, model.Grant{To: "c", Match: true}), Rooms: grants, Links: grants}
+	last := wire.AppendAllowed(nil, allowed, model.PositionStatus{State: model.CurrentPosition, Device: "phone"})
+	const more = `"more":true,`
+	common := strings.Replace(string(wire.AppendExceptions(nil, grants)), more, "", 1)
+	return [2][]byte{append([]byte("{"+more), last[1:]...), []byte(common)}
 }
