@@ -60,7 +60,8 @@ type Alerted struct {
 
 // Geofences keeps users' places.
 type Geofences interface {
-	// PutGeofence stores a place. If its circle is new, it begins on the side of start. ErrTooMany.
+	// PutGeofence stores a place. If its circle is new, it begins on the side of start.
+	// A new centre also deletes its arrivals. ErrTooMany.
 	PutGeofence(ctx context.Context, user presence.UserID, g model.Geofence, start *model.Fence, now presence.Millis) (stored model.OwnPlace, created bool, err error)
 	// Geofences returns a user's places, ordered by id.
 	Geofences(ctx context.Context, user presence.UserID) ([]model.OwnPlace, error)

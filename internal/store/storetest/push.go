@@ -26,6 +26,7 @@ func RunPush(t *testing.T, open func(*testing.T) PushDatabase) {
 		"NewestFirst": testPushNewest, "Shares": testPushShares, "ClaimedOverflow": testPushClaimedOverflow,
 		"Expiry": testPushExpiry, "Request": testPushRequest, "Concurrent": testPushConcurrent,
 		"Endings": testPushEndings, "MatchEnds": testPushMatchEnds, "EarlierRelease": testPushOfEarlierRelease,
+		"ChangedPlace": testChangedPlace,
 	} {
 		t.Run(name, func(t *testing.T) {
 			db := open(t)

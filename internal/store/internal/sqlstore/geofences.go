@@ -61,6 +61,10 @@ func putGeofence(ctx context.Context, tx Tx, user presence.UserID, g model.Geofe
 		p.Name = g.Name
 		_, err := tx.ExecContext(ctx, "UPDATE geofence SET name = ?3 WHERE user = ?1 AND id = ?2", id, string(g.ID), g.Name)
 		return p, false, err
+	case p.At == g.At: // the row stays, and with it the arrivals
+		if err := forgetCircle(ctx, tx, user, g.ID); err != nil {
+			return p, false, err
+		}
 	default:
 		if err := deleteGeofence(ctx, tx, user, g.ID); err != nil {
 			return p, false, err
@@ -77,7 +81,10 @@ func putGeofence(ctx context.Context, tx Tx, user presence.UserID, g model.Geofe
 	if start.Shares != 0 { // an actor's current value, so the latest revision with these bits has the same witnesses
 		low, high = splitRev(revision.Latest(uint32(start.Shares), rev))
 	}
-	_, err = tx.ExecContext(ctx, "INSERT INTO geofence (user, id, name, lat, lng, radius, created, rev, side, ts, shares, shares_high) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+	_, err = tx.ExecContext(ctx, `INSERT INTO geofence (user, id, name, lat, lng, radius, created, rev, side, ts, shares, shares_high)
+		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)
+		ON CONFLICT (user, id) DO UPDATE SET name = ?3, radius = ?6, created = ?7, rev = ?8, side = ?9, ts = ?10, shares = ?11, shares_high = ?12,
+			seen = 0, doubts = 0, pending = 0, due = 0, witnesses = ''`,
 		id, string(g.ID), g.Name, int64(g.At.Lat), int64(g.At.Lng), float64(g.Radius), int64(now), int64(rev),
 		int64(start.Side), int64(start.TS), low, high)
 	return p, created, err
@@ -87,6 +94,11 @@ func deleteGeofence(ctx context.Context, tx Tx, user presence.UserID, id model.P
 	if err := tx.QueryRowContext(ctx, "DELETE FROM geofence WHERE user = ? AND id = ? RETURNING 1", int64(user), string(id)).Scan(new(int)); err != nil {
 		return found(err)
 	}
+	return forgetCircle(ctx, tx, user, id)
+}
+
+// forgetCircle deletes what holds for only one circle of a place: its last crossings, and its offers.
+func forgetCircle(ctx context.Context, tx Tx, user presence.UserID, id model.PlaceID) error {
 	_, err := tx.ExecContext(ctx, "DELETE FROM crossing WHERE user = ?1 AND (place = ?2 OR place = ?2 || ' ' || ts)", int64(user), string(id))
 	if err != nil {
 		return err
