@@ -96,7 +96,7 @@ func (r *Rooms) Room(ctx context.Context, by presence.UserID, id presence.RoomID
 }
 
 func roomInfo(l *store.RoomLook) ports.RoomInfo {
-	return ports.RoomInfo{Room: l.Room, Owner: l.Owner, Role: l.Role, Peers: l.Peers}
+	return ports.RoomInfo{Room: l.Room, Owner: l.Owner, Role: l.Role, Peers: l.Peers, Left: l.Left}
 }
 
 // ListRooms implements ports.RoomKeeper. The cursor is the id of the last room.

@@ -50,6 +50,7 @@ type RoomLook struct {
 	Owner presence.PublicID // "" = nobody
 	Role  presence.Role     // of the one who asks
 	Peers int               // who are present
+	Left  bool              // the one who asks has left the room, and still owns it
 }
 
 // Rooms keeps which rooms there are. Whoever asks for something in a room is named by

@@ -19,6 +19,7 @@ type RoomBody struct {
 	Name     string            `json:"name,omitempty" example:"Sunday ride"`
 	Owner    presence.PublicID `json:"owner,omitempty" example:"ann" doc:"Absent if all members have left"`
 	Role     string            `json:"role,omitempty" enum:"owner,member,guest" doc:"The caller's role"`
+	Left     bool              `json:"left,omitempty" doc:"The caller has left the room, and owns it until a member joins"`
 	Open     bool              `json:"open" doc:"Whether anyone who knows the id may join"`
 	Capacity int               `json:"capacity" doc:"Maximum number of people present"`
 	Created  presence.Millis   `json:"created" doc:"Unix milliseconds"`
@@ -178,7 +179,7 @@ func roomBody(r *ports.RoomInfo, by presence.UserID) RoomBody {
 		Keep: r.Room.Keep, Kind: r.Room.Kind,
 	}
 	if by != 0 {
-		b.Role = r.Role.String()
+		b.Role, b.Left = r.Role.String(), r.Left
 	}
 	for i, s := range r.Room.Spots {
 		lat, lng := s.At.Degrees()

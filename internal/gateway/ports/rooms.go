@@ -77,6 +77,7 @@ type RoomInfo struct {
 	Owner presence.PublicID // "" = nobody
 	Role  presence.Role     // of the one who asks
 	Peers int               // who are present
+	Left  bool              // the one who asks has left the room, and still owns it
 }
 
 // RoomPut is what a room is to be; nil = the default, or as it is.

@@ -68,6 +68,11 @@ func testRooms(t *testing.T, s *fixture) {
 	require.NoError(t, err)
 	require.Equal(t, bob.ID, left.Owner, "nobody else could own it")
 	require.Equal(t, 1, own(bob.ID), "so it counts, and can be closed")
+	for by, want := range map[presence.UserID]bool{bob.ID: true, store.Operator: false} {
+		look, err = s.LookAtRoom(ctx, "r", by, now)
+		require.NoError(t, err)
+		require.Equal(t, want, look.Left)
+	}
 	joined, _, err := s.Join(ctx, "r", eve.ID, nil, now)
 	require.NoError(t, err)
 	require.Equal(t, eve.ID, joined.Owner)

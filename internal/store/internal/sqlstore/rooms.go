@@ -333,7 +333,8 @@ func (db *DB) ServeRoom(ctx context.Context, key model.RoomKey, now presence.Mil
 const selectLooks = `SELECT r.id, r.public, r.name, r.owner, r.open, r.capacity, r.created, r.until, r.rev, r.keep <> 0, r.kind,
 	coalesce((SELECT public FROM user WHERE id = r.owner), ''),
 	CASE WHEN r.owner = ?1 THEN 2 ELSE coalesce((SELECT role FROM stay WHERE room = r.id AND user = ?1), 1) END,
-	(SELECT count(*) FROM stay WHERE room = r.id AND here = 1)
+	(SELECT count(*) FROM stay WHERE room = r.id AND here = 1),
+	r.owner = ?1 AND (SELECT role FROM stay WHERE room = r.id AND user = ?1) IS NULL
 	FROM `
 
 // selectLook selects the rooms that somebody may see: the operator all, others those in which
@@ -347,7 +348,7 @@ func selectLook(by presence.UserID) string {
 }
 
 func lookFields(l *store.RoomLook) []any {
-	return append(roomFields(&l.Room), &l.Owner, &l.Role, &l.Peers)
+	return append(roomFields(&l.Room), &l.Owner, &l.Role, &l.Peers, &l.Left)
 }
 
 // LookAtRoom implements store.RoomLooks.
