@@ -17,6 +17,12 @@ import (
 // dev starts `kith dev` and returns where its map is.
 func dev(t testing.TB, args ...string) string {
 	t.Helper()
+	return devPrinting(t, `^Open the map as Alice: (http://[^/\s]+)/#user=alice$`, args...)
+}
+
+// devPrinting is dev, and returns the address that a pattern finds in the output.
+func devPrinting(t testing.TB, pattern string, args ...string) string {
+	t.Helper()
 	bin := kith(t)
 	cmd := exec.Command(bin, append([]string{"dev", "--node.listen", "127.0.0.1:0", "--node.admin", "127.0.0.1:0"}, args...)...)
 	cmd.Env = environment()
@@ -26,7 +32,7 @@ func dev(t testing.TB, args ...string) string {
 	found, over := make(chan string, 1), make(chan struct{})
 	go func() {
 		defer close(over)
-		at := regexp.MustCompile(`^Open the map as Alice: (http://[^/\s]+)/#user=alice$`)
+		at := regexp.MustCompile(pattern)
 		for in := bufio.NewScanner(out); in.Scan(); {
 			if m := at.FindStringSubmatch(in.Text()); m != nil {
 				found <- m[1]

@@ -34,3 +34,18 @@ func TestOperator_ShowsTheCluster(t *testing.T) {
 	redis.SetError("")
 	tb.until("is healthy again", healthy)
 }
+
+func TestOperator_DrainsOneNodeOfTheDemo(t *testing.T) {
+	t.Parallel()
+	b := openBrowser(t, devPrinting(t, `^The operator's page is at (http://[^/\s]+)/$`, "--nodes", "3", "--people", "10"))
+	tb := b.open(b.origin + "/")
+	tb.until("shows three nodes", `document.querySelectorAll("#members tbody tr").length === 3 && document.querySelector("#instance").textContent.startsWith("n1")`)
+	b.whileDown(func() {
+		tb.click("#drain")
+		tb.click("#drain-yes")
+		tb.has("#drained-text", "n1 has stopped. This page shows n2")
+		tb.captureAll("operator-drained")
+		tb.click("#drain")
+		tb.has("#drain-what", "n2")
+	})
+}

@@ -5,15 +5,18 @@ import { count } from "./format.js";
 let last = null; // the last snapshot
 let most = 0; // connections when the drain began
 let phase = ""; // "", "asked", "draining", "ended"
+let drained = ""; // the instance that drains
 
 $("drain").addEventListener("click", () => {
   say($("drain-what"), last ? `${last.node.instance} has ${count(last.live.connections)} connections from ${count(last.live.users)} users.` : "");
+  $("drain-dialog").returnValue = ""; // Escape would repeat the last answer
   $("drain-dialog").showModal();
 });
 
 $("drain-dialog").addEventListener("close", async () => {
   if ($("drain-dialog").returnValue !== "yes" || phase) return;
   phase = "asked";
+  const instance = last?.node.instance;
   try {
     const answer = await fetch("./v1/drain", { method: "POST" });
     if (!answer.ok) throw new Error((await answer.json()).detail);
@@ -23,11 +26,13 @@ $("drain-dialog").addEventListener("close", async () => {
     say($("drained-text"), `Could not start the drain: ${e.message.replace(/\.$/, "")}.`);
     return;
   }
-  begin();
+  begin(instance);
 });
 
-function begin() {
+function begin(instance = "") {
   phase = "draining";
+  drained = instance;
+  say($("drained-title"), "Draining");
   most = last?.live.connections ?? 0;
   $("drained").hidden = false;
   $("drain").disabled = true;
@@ -38,7 +43,22 @@ function reset() {
   phase = "";
   $("drained").hidden = true;
   $("drain").disabled = false;
-  say($("drained-title"), "Draining");
+}
+
+function end(text) {
+  say($("drained-title"), "Drained");
+  $("drained-bar").value = 1;
+  say($("drained-text"), text);
+}
+
+const nodeOf = (instance) => instance.split("#")[0];
+
+/** Another instance answers: the node has restarted, or a proxy leads to a different one. */
+function replaced(instance) {
+  reset();
+  if (nodeOf(instance) === nodeOf(drained)) return;
+  $("drained").hidden = false;
+  end(`Node ${nodeOf(drained)} has stopped. This page shows ${nodeOf(instance)}.`);
 }
 
 function step(left) {
@@ -53,16 +73,19 @@ function step(left) {
  */
 export function draining(s) {
   if (s) {
+    const { instance, state } = s.node;
+    const hasBegun = phase === "draining" || phase === "ended";
+    drained ||= instance; // the drain was asked for before the first snapshot
+    if (hasBegun && instance !== drained) replaced(instance);
+    else if (phase === "ended") begin(instance); // it had only been slow to answer
+    else if (!phase && instance !== last?.node.instance) reset(); // the notice of an earlier drain names another node
+    if (!phase && state === "draining") begin(instance); // somebody else asked
     last = s;
-    if (phase === "ended") reset(); // it was started again
-    if (!phase && s.node.state === "draining") begin(); // somebody else asked
     if (phase === "draining") step(s.live.connections);
     return true;
   }
   if (phase !== "draining" && phase !== "ended") return false;
   phase = "ended";
-  say($("drained-title"), "Drained");
-  $("drained-bar").value = 1;
-  say($("drained-text"), "The node has stopped. This page will resume when it restarts.");
+  end("The node has stopped. This page will resume when it restarts.");
   return true;
 }

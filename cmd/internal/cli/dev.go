@@ -30,7 +30,7 @@ carol, dave, erin or frank; Bob walks towards you. All data is deleted on exit, 
 
 With --nodes, several nodes run behind a round-robin load balancer. A button on the map page
 kills your node: you reconnect to another, your friends notice nothing, and the node
-restarts after 30 seconds.
+restarts after 30 seconds. So does a node that you drain on the operator's page.
 
 With --expose, the public port is on all interfaces, unless node.listen names one. The map's
 sign-in still needs the address localhost, and the admin port stays on loopback. Configured

@@ -21,7 +21,7 @@ type Server interface {
 	ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, error]) error
 	SetCards(ctx context.Context, people []model.Person) error
 	PutRoom(ctx context.Context, id presence.RoomID, s node.RoomSettings) (created bool, err error)
-	// Lead calls work with a running node. If that node is killed, it ends the context of work, and
+	// Lead calls work with a running node. If that node is killed or drained, it ends the context of work, and
 	// calls work again with another.
 	Lead(ctx context.Context, work func(context.Context, *node.Node) error) error
 	PublicURL() string

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"log"
@@ -10,6 +11,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/kith-nearby/kith/node"
 )
 
 // handler is what answers at the one address of several nodes: a round-robin
@@ -42,11 +45,23 @@ func (d *devNodes) forward(w http.ResponseWriter, r *http.Request) {
 
 // forwardAdmin does not take turns, because the operator's page charts one node.
 func (d *devNodes) forwardAdmin(w http.ResponseWriter, r *http.Request) {
-	if n, _ := d.living(); n != nil {
+	if n := d.operated(); n != nil {
 		wayTo(n.AdminURL()).ServeHTTP(w, r)
 		return
 	}
 	away503(w)
+}
+
+// operated returns the first node that runs or drains, or nil.
+func (d *devNodes) operated() *node.Node {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for i := range d.nodes {
+		if n := cmp.Or(d.nodes[i].run, d.nodes[i].draining); n != nil {
+			return n
+		}
+	}
+	return nil
 }
 
 func away503(w http.ResponseWriter) {

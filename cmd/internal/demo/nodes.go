@@ -26,12 +26,12 @@ import (
 const (
 	// MaxNodes is the largest number of nodes in a demo.
 	MaxNodes = 9
-	// away is how long a killed node stays dead.
+	// away is how long a killed or drained node stays dead.
 	away = 30 * time.Second
 )
 
 // devNodes is several nodes of this process, which answer at one address. They share a
-// store and a Redis, and anyone of them may be killed but the last one.
+// store and a Redis, and any of them but the last may be killed or drained.
 type devNodes struct {
 	cfg       config.Config // of each, but for its name and ports
 	opt       node.Options
@@ -59,10 +59,12 @@ type devNodes struct {
 type devNode struct {
 	name  string
 	admin string       // HOST:PORT
-	run   *node.Node   // nil = dead
+	run   *node.Node   // nil = dead or draining
 	way   http.Handler // to run
 	back  time.Time    // when a dead one returns
 	ended chan struct{}
+
+	draining *node.Node // only its operator still reaches it
 }
 
 // openNodes opens n nodes with the same configuration.
@@ -145,17 +147,20 @@ func (d *devNodes) open(ctx context.Context, as *devNode) error {
 		n.Kill()
 		return err
 	}
-	d.tasks.Go(func() { d.heed(n, ended) })
+	d.tasks.Go(func() { d.heed(as, n, ended) })
 	as.admin = strings.TrimPrefix(n.AdminURL(), "http://") // where it returns, too
 	as.run, as.way, as.ended = n, wayTo(n.PublicURL()), ended
 	return nil
 }
 
-// heed hands on what a node asks for, until it has ended.
-func (d *devNodes) heed(n *node.Node, ended <-chan struct{}) {
+// heed carries out what a node asks for, until it has ended. A drain of the last node ends the demo.
+func (d *devNodes) heed(as *devNode, n *node.Node, ended <-chan struct{}) {
 	for drain := n.DrainAsked(); ; {
 		select {
 		case <-drain:
+			if d.drain(as, n) {
+				return
+			}
 			d.drainOnce.Do(func() { close(d.drainAsked) })
 			drain = nil
 		case <-n.ForceAsked():
@@ -168,6 +173,57 @@ func (d *devNodes) heed(n *node.Node, ended <-chan struct{}) {
 			return
 		}
 	}
+}
+
+// drain drains a node, and has it return later. It does nothing and returns false if no other node runs.
+func (d *devNodes) drain(as *devNode, n *node.Node) bool {
+	d.mu.Lock()
+	isRunning := as.run == n
+	isLast := d.running() == 1
+	if isRunning && !isLast {
+		as.retire()
+		as.draining = n
+	}
+	d.mu.Unlock()
+	switch {
+	case !isRunning: // it has just been killed
+		return true
+	case isLast:
+		return false
+	}
+	ctx, cancel := context.WithTimeout(d.returns, d.cfg.Node.DrainWithin)
+	defer cancel()
+	d.tasks.Go(func() {
+		select {
+		case <-n.ForceAsked():
+			cancel()
+		case <-ctx.Done():
+		}
+	})
+	if err := n.Close(ctx); err != nil && d.returns.Err() == nil {
+		d.opt.Log.Warn("the drain was incomplete", "node", as.name, "err", err)
+	}
+	d.mu.Lock()
+	as.draining, as.back = nil, time.Now().Add(away)
+	d.mu.Unlock()
+	d.revive(as)
+	return true
+}
+
+// running counts the nodes that take requests. The caller holds mu.
+func (d *devNodes) running() (n int) {
+	for i := range d.nodes {
+		if d.nodes[i].run != nil {
+			n++
+		}
+	}
+	return n
+}
+
+// retire takes a running node out of service. The caller holds mu.
+func (as *devNode) retire() {
+	as.run, as.way, as.back = nil, nil, time.Now().Add(away)
+	close(as.ended)
 }
 
 // fail says why the nodes cannot go on. One reason is enough.
@@ -188,26 +244,19 @@ func (d *devNodes) kill(name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var as *devNode
-	living := 0
 	for i := range d.nodes {
-		n := &d.nodes[i]
-		if n.run == nil {
-			continue
-		}
-		living++
-		if n.name == name {
+		if n := &d.nodes[i]; n.run != nil && n.name == name {
 			as = n
 		}
 	}
 	switch {
 	case as == nil || d.returns.Err() != nil:
 		return errStays(fmt.Sprintf("No node named %q is running.", name))
-	case living == 1:
+	case d.running() == 1:
 		return errStays(name + " is the last running node and cannot be killed.")
 	}
 	n := as.run
-	as.run, as.way, as.back = nil, nil, time.Now().Add(away)
-	close(as.ended)
+	as.retire()
 	d.tasks.Go(func() {
 		n.Kill()
 		d.revive(as)
@@ -228,7 +277,7 @@ func (d *devNodes) revive(as *devNode) {
 		if err == nil || d.returns.Err() != nil {
 			return
 		}
-		d.opt.Log.Warn("cannot restart a killed node yet", "node", as.name, "err", err)
+		d.opt.Log.Warn("cannot restart a node yet", "node", as.name, "err", err)
 		d.mu.Lock()
 		as.back = time.Now().Add(away)
 		d.mu.Unlock()
@@ -263,10 +312,10 @@ func (d *devNodes) Close(context.Context) error {
 	return errors.Join(errs...)
 }
 
-// DrainAsked is closed when the operator of any node asks for a drain.
+// DrainAsked is closed when the operator asks for a drain of the last running node.
 func (d *devNodes) DrainAsked() <-chan struct{} { return d.drainAsked }
 
-// ForceAsked is closed when the operator of any node asks a second time.
+// ForceAsked is closed when the operator asks for that a second time.
 func (d *devNodes) ForceAsked() <-chan struct{} { return d.forceAsked }
 
 // Failed delivers an error when the nodes cannot go on.
@@ -288,5 +337,5 @@ func (d *devNodes) PublicURL() string { return "http://" + d.public }
 // SocketURL is the URL of the WebSocket.
 func (d *devNodes) SocketURL() string { return "ws://" + d.public + "/v1/ws" }
 
-// AdminURL leads to the first running node.
+// AdminURL leads to the first node that runs or drains.
 func (d *devNodes) AdminURL() string { return "http://" + d.admin }
