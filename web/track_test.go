@@ -38,6 +38,11 @@ func TestTrack_ShowsAndDownloadsALocalDay(t *testing.T) {
 	tb.click("#tab-me")
 	tb.click("#open-track")
 	tb.has("#track", "No positions")
+	for i, shown := range []string{"· 1 position", "· 2 positions"} {
+		n.report("alice", fix{Lat: homeLat + float64(i)/5000, Lng: homeLng, Seq: 1000 + i})
+		tb.has("#track", shown)
+	}
+	tb.until("has extended the line", `document.querySelector(".route-line")?.getBoundingClientRect().height > 0`)
 
 	day := midnight.Format(time.DateOnly)
 	eval[bool](tb, `Object.assign(document.querySelector("#track-day"), { value: `+quote(day)+` }).dispatchEvent(new Event("change"))`)

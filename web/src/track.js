@@ -1,11 +1,11 @@
 // The tab with the user's own track for one day.
 import L from "leaflet";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { messageOf } from "./api.js";
 import { Stays } from "./arrivals.js";
 import { useRequest } from "./controls.js";
 import { dayOf, startOf, timeText } from "./days.js";
 import { metres, nearestCopy } from "./geo.js";
+import { historyPath, useHistory } from "./history.js";
 import { html } from "./html.js";
 import { belowPeople } from "./placelayer.js";
 import { linesOf, routesOf, worstAccuracy } from "./route.js";
@@ -14,14 +14,8 @@ import { linesOf, routesOf, worstAccuracy } from "./route.js";
 /** @import { Fix, Route } from "./route.js" */
 /** @import { FieldEvent, Live } from "./types.js" */
 
-const pageSize = 10_000;
-/** More than a fix per second, all day. Downloads have no limit. */
-const maxFixes = 100_000;
 const firstDay = "2000-01-01";
 const formats = { gpx: "GPX", csv: "CSV", geojson: "GeoJSON" };
-
-/** @param {string} day */
-const historyPath = (day) => `history?from=${startOf(day)}&to=${startOf(day, 1)}`;
 
 /** @param {{live: Live, map: KithMap, places: import("../../sdk/js/kith.js").Place[] | null}} props */
 export function Track({ live, map, places }) {
@@ -43,42 +37,21 @@ export function Track({ live, map, places }) {
     </div>`;
 }
 
-/** Reads a day's fixes, page by page. @param {Live} live @param {string} day */
-function useHistory(live, day) {
-  const empty = { fixes: /** @type {Fix[]} */ ([]), done: false, truncated: false, error: "" };
-  const [state, setState] = useState(empty);
-  const [attempt, setAttempt] = useState(0);
-  useEffect(() => {
-    const abort = new AbortController();
-    const read = async () => {
-      let [fixes, cursor] = [empty.fixes, ""];
-      do {
-        setState({ ...empty, fixes });
-        const page = await (await live.call("GET", `${historyPath(day)}&limit=${pageSize}&cursor=${encodeURIComponent(cursor)}`, { signal: abort.signal })).json();
-        [fixes, cursor] = [fixes.concat(page.fixes), page.next];
-      } while (cursor && fixes.length < maxFixes);
-      setState({ ...empty, fixes, done: true, truncated: Boolean(cursor) });
-    };
-    read().catch((error) => abort.signal.aborted || setState({ ...empty, error: messageOf(error) }));
-    return () => abort.abort();
-  }, [attempt]);
-  return { ...state, retry: () => setAttempt(attempt + 1) };
-}
-
 /** @param {{live: Live, map: KithMap, day: string}} props */
 function Day({ live, map, day }) {
   const { fixes, done, truncated, error, retry } = useHistory(live, day);
-  const routes = useMemo(() => (done ? routesOf(fixes) : []), [done]);
-  const [chosen, choose] = useState(0);
+  const routes = useMemo(() => (done ? routesOf(fixes) : []), [done, fixes]);
+  const [device, choose] = useState("");
+  const shown = routes.find((route) => route.device === device) ?? routes[0];
   const saving = useRequest();
   if (error) return html`<p class="wrong" role="alert">${error}</p><button class="plain" onClick=${retry}>Try again</button>`;
   if (!done) return html`<p role="status">Loading… ${fixes.length > 0 && positions(fixes.length)}</p>`;
   if (fixes.length === 0) return html`<p role="status">No positions are stored for this day.</p>`;
   const skipped = routes.reduce((n, route) => n - route.fixes.length, fixes.length);
   return html`
-    ${routes.length > 1 && html`<select aria-label="Device" value=${chosen} onChange=${(/** @type {FieldEvent} */ e) => choose(Number(e.currentTarget.value))}>
-      ${routes.map((r, i) => html`<option value=${i}>${r.device.startsWith("js-") ? "Browser" : r.device} · ${metres(r.metres)}</option>`)}</select>`}
-    ${routes.length > 0 && html`<${Line} key=${chosen} map=${map} route=${routes[chosen]} />`}
+    ${routes.length > 1 && html`<select aria-label="Device" value=${shown.device} onChange=${(/** @type {FieldEvent} */ e) => choose(e.currentTarget.value)}>
+      ${routes.map((r) => html`<option key=${r.device} value=${r.device}>${r.device.startsWith("js-") ? "Browser" : r.device} · ${metres(r.metres)}</option>`)}</select>`}
+    ${shown && html`<${Line} key=${shown.device} map=${map} route=${shown} />`}
     <div class="buttons" role="group" aria-label="Download this day"><span class="sub">Download</span>
       ${Object.entries(formats).map(([format, label]) => html`<button disabled=${saving.busy} onClick=${() => saving.run(() => download(live, day, format))}>${label}</button>`)}</div>
     ${saving.error && html`<p class="wrong" role="alert">${saving.error}</p>`}
@@ -86,10 +59,10 @@ function Day({ live, map, day }) {
     ${truncated && html`<p class="sub">The map shows the first ${positions(fixes.length)}. Downloads include all positions.</p>`}`;
 }
 
-/** Draws a route on the map, with a slider that moves along it. @param {{map: KithMap, route: Route}} props */
+/** Draws a route on the map, with a slider that moves along it. The route may grow; the view then stays. @param {{map: KithMap, route: Route}} props */
 function Line({ map, route }) {
   const { fixes } = route;
-  const segments = useMemo(() => linesOf(route), []);
+  const segments = useMemo(() => linesOf(route), [route]);
   const [index, setIndex] = useState(0);
   const cursor = useMemo(() => L.circleMarker(fixes[0], { className: "route-cursor", radius: 8, interactive: false }), []);
   const shift = useMemo(() => {
@@ -104,7 +77,7 @@ function Line({ map, route }) {
       cursor,
     ]).addTo(map.map);
     return () => void layer.remove();
-  }, []);
+  }, [segments]);
   useEffect(() => {
     cursor.setLatLng(place(fixes[index]));
     map.show(fixes[index]);
