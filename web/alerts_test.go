@@ -68,7 +68,8 @@ func TestPlaces_AFriendSeesTheArrival(t *testing.T) {
 	alice.until("sees the visit", `document.querySelector('[data-user="bob"] .visit')?.textContent === "at <b>Home"`)
 	walk(140, 150, 160)
 	alice.lacks(".visit")
-	eval[bool](alice, `((toasts) => (new MutationObserver(() => (window.toasted += toasts.textContent)).observe(toasts, { childList: true }), true))(document.querySelector(".toasts"))`)
+	const recordToasts = `((toasts) => (new MutationObserver(() => (window.toasted += toasts.textContent)).observe(toasts, { childList: true }), true))(document.querySelector(".toasts"))`
+	eval[bool](alice, recordToasts)
 	walk(20, 10, 0, 0)
 	alice.until("has shown a toast", `window.toasted?.includes("bob arrived at <b>Home.")`)
 	alice.has(".visit", "at <b>Home since ")
@@ -77,11 +78,15 @@ func TestPlaces_AFriendSeesTheArrival(t *testing.T) {
 	alice.review("visit")
 	alice.run(chromedp.Reload())
 	alice.has(".visit", "at <b>Home since ")
+	eval[bool](alice, recordToasts)
+	walk(10, 140, 150, 160)
+	alice.until("has shown the departure", `window.toasted?.includes("bob left <b>Home.")`)
 
 	bob.button("Edit")
 	bob.has("#place-form", "100 m")
 	bob.run(chromedp.MouseClickXY(40, 200))
 	bob.submit("#place-name", "Gym")
+	bob.click("dialog[open] .danger")
 	bob.has("#places", "Gym")
 	var own struct{ Places []fix }
 	require.NoError(t, json.Unmarshal(n.as("bob", http.MethodGet, "/v1/me/places", nil), &own))

@@ -91,7 +91,12 @@ func TestAttendee_LeavingWithdrawsGreetings(t *testing.T) {
 	tb.greetedBy(n)
 	tb.back()
 	require.Contains(t, string(n.as("mia", http.MethodGet, "/v1/me", nil)), `"Kestrel"`)
-	tb.disconnected(network, func() { tb.click("#strangers-on .leave") })
+	tb.disconnected(network, func() {
+		tb.click("#strangers-on .leave")
+		tb.asks("30 days", "other conversations")
+		tb.review("leave-greetings")
+		tb.click("dialog[open] .danger")
+	})
 	n.awaitTexts("kim", "Coffee?")
 	require.Eventually(t, func() bool {
 		return !strings.Contains(string(n.as("mia", http.MethodGet, "/v1/me", nil)), `"Kestrel"`)
@@ -136,7 +141,7 @@ func TestAttendee_TheFormRemembersItsChoices(t *testing.T) {
 	tb.choose("#strangers-hours", "1")
 	tb.click("#strangers-linger")
 	tb.has("#strangers-terms", "while you are online")
-	tb.click("#strangers-join")
+	tb.submit("#strangers-name", "Kestrel")
 	tb.lacks("#strangers-form")
 	tb.click("#strangers-on .leave")
 	tb.holds("#strangers-hours", "1")

@@ -31,4 +31,5 @@
 //	    of 320 px and with text at 200 %.
 //	W13 A person's tabs share one store (src/personal.js) and one connection, which a
 //	    visible tab has if there is one (src/handover.js). Only that tab reports.
+//	W14 A confirmation says what its action ends and what stays, as src/destructive.js declares it.
 package web

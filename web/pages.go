@@ -46,6 +46,8 @@ type Options struct {
 	MemberInvites bool
 	// Introductions says that users may introduce their friends to each other.
 	Introductions bool
+	// BackendFriends says that only a backend makes friendships, so a greeting is no friend request.
+	BackendFriends bool
 }
 
 // Validate says what is wrong with o, if anything.
@@ -96,6 +98,7 @@ type pageConfig struct {
 	Push      bool       `json:"push,omitempty"`
 	Invites   bool       `json:"invites,omitempty"`
 	Introduce bool       `json:"introduce,omitempty"`
+	Backend   bool       `json:"backendFriends,omitempty"`
 	MapFile   bool       `json:"mapFile,omitempty"`
 	Tiles     *pageTiles `json:"tiles,omitempty"`
 }
@@ -112,7 +115,7 @@ func Pages(o Options) http.Handler {
 		o.TilesURL = ""
 	}
 	cfg := pageConfig{Dev: o.Dev, Nodes: o.Nodes, PublicURL: o.PublicURL, Radius: o.RadiusM, MaxRadius: o.MaxRadiusM, LastKnown: o.LastKnown.Seconds(), Push: o.Push}
-	cfg.Arrivals = o.KeepArrivals.Seconds()
+	cfg.Arrivals, cfg.Backend = o.KeepArrivals.Seconds(), o.BackendFriends
 	cfg.Invites, cfg.Introduce, cfg.MapFile = o.MemberInvites, o.Introductions, o.MapFile
 	if o.TilesURL != "" {
 		cfg.Tiles = &pageTiles{URL: o.TilesURL, Attribution: o.TilesAttribution}

@@ -145,6 +145,7 @@ func checkRoomAtOneSpot(n *node, alice *tab, room string) {
 	}
 	alice.review("room-at-one-spot")
 	alice.click("#room-pins .unpin")
+	alice.click("dialog[open] .danger")
 	alice.lacks("#room-pins")
 }
 

@@ -74,11 +74,16 @@ func TestRemaining_RoomsAndLinksAreNamedWhenAFriendshipEnds(t *testing.T) {
 	require.Equal(t, []string{"club", "hike"}, tb.remainingRooms())
 	tb.has("#remaining", "Removing a friend does not hide your location there")
 	tb.review("remaining-remove")
-	for _, button := range []string{`[data-room="hike"] .hide`, `[data-room="club"] .leave`, `[data-link] button`} {
+	for _, button := range []string{`[data-room="hike"] .hide`, `[data-link] button`} {
 		tb.tabTo("#remaining " + button)
 		tb.press(kb.Enter, 1)
 		tb.lacks("#remaining " + button)
 	}
+	for _, button := range []string{`[data-room="club"] .leave`, `dialog .danger`} {
+		tb.tabTo("#remaining " + button)
+		tb.press(kb.Enter, 1)
+	}
+	tb.lacks(`#remaining [data-room="club"]`)
 	tb.has(`#remaining [data-room="hike"]`, "Your location is off here")
 	tb.review("remaining-ended")
 	tb.closeDialog()
@@ -109,8 +114,8 @@ func TestRemaining_AnOwnerCanShutTheBlockedOut(t *testing.T) {
 
 	tb.tabTo("#remaining .shut")
 	tb.press(kb.Enter, 1)
-	tb.has("#kick-invitees", "will be removed too: pal.")
-	tb.click("#kick-invitees + .buttons .danger")
+	tb.has("#remaining dialog[open]", "will be removed too: pal.")
+	tb.click("#remaining dialog .danger")
 	tb.has("#said", "All invite links to the room have ended")
 	tb.has("#remaining", "Still in the room: alias.")
 	tb.has("#remaining .hide", "Hide me")
@@ -154,6 +159,7 @@ func TestRemaining_DoesNotRevealWhichMemberAStrangerIs(t *testing.T) {
 	aboutMember := eval[string](tb, said)
 	tb.review("remaining-stranger")
 	tb.click(`#remaining [data-room="hike"] .shut`)
+	tb.click("#remaining dialog .danger")
 	tb.has(`#remaining [data-room="hike"]`, "Its invite links have ended")
 	tb.has("#strangers-undo", "is blocked")
 	tb.closeDialog()

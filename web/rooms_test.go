@@ -39,15 +39,15 @@ func TestARoomWithAGuestByLink(t *testing.T) {
 	sam.fill("#room-text", "hello")
 	sam.button("Send")
 	alice.click("#room-chat")
-	alice.until("reads it", `document.querySelector("#room-said li p")?.textContent === "Sam hello"`)
+	alice.until("reads it", `document.querySelector("#room-said li p")?.textContent === "Sam guest hello"`)
 	sam.run(chromedp.Reload())
 	sam.until("is the same guest after a reload", peopleOf("Sam (you)"))
 	alice.click("#room-people")
 	alice.until("lists Sam", peopleOf("Sam"))
-	eval[bool](sam, `(document.querySelector("#room-leave").click(), true)`)
+	sam.confirm("Leave")
 	alice.until("sees that Sam has left", "!("+peopleOf("Sam")+")")
 	alice.click("#room-chat")
-	alice.until("still knows who wrote", `document.querySelector("#room-said li p")?.textContent === "Sam hello"`)
+	alice.until("still knows who wrote", `document.querySelector("#room-said li p")?.textContent === "Sam guest hello"`)
 }
 
 func TestRoom_AnAccountJoinsByALinkWithoutTheRoomsID(t *testing.T) {

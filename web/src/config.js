@@ -1,4 +1,4 @@
-// What the node says about the page: {dev, nodes, publicURL, radius, maxRadius, lastKnown, push, invites, introduce, mapFile, tiles: {url, attribution}}.
+// What the node says about the page: {dev, nodes, publicURL, radius, maxRadius, lastKnown, push, invites, introduce, backendFriends, mapFile, tiles: {url, attribution}}.
 const meta = document.querySelector('meta[name="kith-config"]');
 
 export const config = JSON.parse(meta?.content || "{}");

@@ -21,18 +21,6 @@ export function useRequest() {
 }
 
 /**
- * A button that asks before an action that cannot be undone.
- * @param {{label: string, subject?: string, question: string, action?: string, onConfirm: () => void}} props
- *   subject completes the label for screen readers; action labels the confirming button
- */
-export function Confirm({ label, subject = "", question, action = label, onConfirm }) {
-  const [open, setOpen] = useState(false);
-  return html`<button class="plain" onClick=${() => setOpen(true)}>${label}<span class="hidden"> ${subject}</span></button>
-    ${open && html`<${Dialog} label=${`${`${label} ${subject}`.trim()}?`} onClose=${() => setOpen(false)}><p>${question}</p>
-      <div class="buttons"><button>Cancel</button><button class="danger" onClick=${() => onConfirm()}>${action}</button></div><//>`}`;
-}
-
-/**
  * A modal dialog with a title. Each of its buttons closes it before acting, so that the action can move the focus.
  * @param {{label: string, onClose: () => void, children: unknown}} props
  */

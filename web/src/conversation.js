@@ -1,8 +1,11 @@
 // The view of one stranger or match, which fills the sheet: their card, the messages, and the field to write in.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Confirm, useRequest } from "./controls.js";
+import { config } from "./config.js";
+import { Confirm } from "./confirm.js";
+import { useRequest } from "./controls.js";
 import { partnerOf } from "./conversations.js";
 import { timeText } from "./days.js";
+import { destructive } from "./destructive.js";
 import { aliasOf } from "./discovery.js";
 import { html } from "./html.js";
 import { limitOf } from "./limit.js";
@@ -77,15 +80,15 @@ export function Conversation({ live, greeting, stranger, notify, onLocate }) {
   const title = useView(close);
   useEffect(() => void (greeting && !document.hidden && greetings.markRead(greeting)));
   const person = /** @type {Shown | Stranger} */ (greeting ?? stranger);
-  const { friend, ended, name, note, avatar } = partnerOf(live, greeting ?? { id: person.id, name: person.name ?? "", sent: false });
-  const awaitsMe = greeting && !greeting.user && !greeting.sent;
+  const { friend, ended, closed, name, note, avatar } = partnerOf(live, greeting ?? { id: person.id, name: person.name ?? "", sent: true });
+  const awaitsMe = greeting && !greeting.user && !greeting.sent && !closed;
   const awaitsThem = greeting && !greeting.user && greeting.sent;
   return html`<section class="body conversation" id="conversation" aria-labelledby="conversation-title">
     <header><button class="back" id="back" aria-label="Back" onClick=${close}><svg viewBox="0 0 24 24" aria-hidden="true"><path d="M15 5l-7 7 7 7" /></svg></button>${avatar}
       <div class="who"><h2 class="name" id="conversation-title" tabindex="-1" ref=${title}><bdi>${name}</bdi></h2>
         <bdi class="sub">${greeting ? note : stranger && ages[stranger.seen]}</bdi><${Waiting} live=${live} id=${person.id} /></div></header>
     <div class="actions">${friend ? html`<${EndFriendship} live=${live} user=${friend} />` : html`<div class="buttons">
-      ${greeting && html`<${Close} live=${live} greeting=${greeting} />`}<${Protect} live=${live} id=${person.id} name=${person.name} /></div>`}</div>
+      ${greeting && html`<${Close} live=${live} greeting=${greeting} />`}<${Protect} live=${live} id=${person.id} name=${person.name} hasMessages=${Boolean(greeting)} /></div>`}</div>
     ${friend && html`<${MatchShare} live=${live} user=${friend} onLocate=${() => onLocate(friend)} />`}
     <div class="thread" tabindex="0" role="group" aria-label="Card and messages"><div>
       <div class="profile"><${About} person=${person} />
@@ -93,8 +96,9 @@ export function Conversation({ live, greeting, stranger, notify, onLocate }) {
       ${greeting && html`<${Messages} live=${live} greeting=${greeting} name=${name} />`}
       ${!greeting && html`<p class="note">A greeting also sends your listing. If they accept, ${matchTerms(live)}</p>`}
       ${awaitsThem && notify}
-      ${awaitsMe && html`<${Accept} live=${live} greeting=${greeting} />`}
+      ${awaitsMe && !config.backendFriends && html`<${Accept} live=${live} greeting=${greeting} />`}
     </div></div>
+    ${closed && html`<p class="note" role="status">This greeting is no longer open.</p>`}
     ${ended ? html`<p class="note" role="status">You are no longer friends, so this conversation has ended.</p>`
       : greeting ? html`<${Reply} live=${live} greeting=${greeting} />` : html`<${Greet} live=${live} stranger=${stranger} />`}
   </section>`;
@@ -104,16 +108,19 @@ export function Conversation({ live, greeting, stranger, notify, onLocate }) {
 function Messages({ live, greeting, name }) {
   const { unsent } = live;
   const waiting = unsent.all.filter(({ kind, id }) => kind === "reply" && id === greeting.id);
+  const hasWritten = waiting.length > 0 || greeting.messages.some(({ mine }) => mine);
+  // Every conversation has the same note, so that it reveals no decline, block or deletion.
   return html`<div class="messages" role="log" aria-label=${`Messages with ${name}`}><ol>
     ${greeting.messages.map(({ mine, text, ts }) => html`<li class=${mine ? "mine" : ""}>
       <span class="hidden">${mine ? "You" : name}: </span>${text ? html`<bdi>${text}</bdi>` : html`<i>A greeting without text</i>`}
       ${!greeting.requestOnly && html`<time datetime=${new Date(ts).toISOString()}>${timeText(ts, live.now())}</time>`}</li>`)}
     ${waiting.map(({ key, text, refusal }) => html`<li key=${key} class="mine unsent"><span class="hidden">You: </span><bdi>${text}</bdi>
-      <small>${refusal ? `Not sent. ${refusal}` : unsent.delayed ? "Not sent yet" : "Sending…"}</small></li>`)}</ol></div>`;
+      <small>${refusal ? `Not sent. ${refusal}` : unsent.delayed ? "Not sent yet" : "Sending…"}</small></li>`)}</ol></div>
+    ${hasWritten && html`<p class="note">Kith does not confirm delivery.</p>`}`;
 }
 
-/** @param {{live: Live, id: string, to: string, label: string, placeholder: string, onSend: () => Promise<unknown>}} props `to` is the id of the draft */
-function Composer({ live: { greetings }, id, to, label, placeholder, onSend }) {
+/** @param {{live: Live, id: string, to: string, label: string, placeholder: string, required?: boolean, onSend: () => Promise<unknown>}} props `to` is the id of the draft */
+function Composer({ live: { greetings }, id, to, label, placeholder, required, onSend }) {
   const text = greetings.draft(to);
   const limit = limitOf(text, mostCharacters);
   const [, redraw] = useState({});
@@ -131,7 +138,7 @@ function Composer({ live: { greetings }, id, to, label, placeholder, onSend }) {
   };
   // A press of Send leaves the focus in the field, so that the keyboard stays open.
   return html`<form class="composer" onSubmit=${submit}><p class="wrong" role="alert">${error}</p>${limit.counter}
-    <div class="inline"><input id=${id} aria-label=${label} placeholder=${placeholder} ref=${limit.ref} autocomplete="off" enterkeyhint="send"
+    <div class="inline"><input id=${id} aria-label=${label} placeholder=${placeholder} required=${required} ref=${limit.ref} autocomplete="off" enterkeyhint="send"
       value=${text} onInput=${edit} />
       <button class="primary" aria-busy=${busy} onMouseDown=${(/** @type {Event} */ e) => e.preventDefault()}>${busy ? "Sending…" : "Send"}</button></div></form>`;
 }
@@ -142,7 +149,7 @@ function Greet({ live, stranger }) {
     await live.greetings.greet(stranger, live.greetings.draft(stranger.id).trim());
     document.getElementById("conversation-title")?.focus(); // the field disappears
   };
-  return html`<${Composer} live=${live} id="greeting" to=${stranger.id} label=${`Greeting to ${aliasOf(stranger)}`} placeholder="Say hello" onSend=${send} />`;
+  return html`<${Composer} live=${live} id="greeting" to=${stranger.id} label=${`Greeting to ${aliasOf(stranger)}`} placeholder="Say hello" required onSend=${send} />`;
 }
 
 /** @param {Props} props */
@@ -153,8 +160,14 @@ function Reply({ live, greeting }) {
   const unanswered = !user && messages.every(({ mine }) => mine);
   if (unanswered) return html`<p class="note" role="status">Greeting sent. You can write again when they answer.</p>`;
   // A draft stays on screen, so that the user can copy it.
-  if (messages.length >= mostMessages && !greetings.draft(id)) return html`<p class="note">A conversation holds ${mostMessages} messages. Friends can continue in a room.</p>`;
-  const send = async () => greetings.reply(id, partnerOf(live, greeting).name);
+  const hasDraft = Boolean(greetings.draft(id));
+  const { closed, name } = partnerOf(live, greeting);
+  if (closed && !hasDraft) return null;
+  if (messages.length >= mostMessages && !hasDraft) return html`<p class="note">A conversation holds ${mostMessages} messages. Friends can continue in a room.</p>`;
+  const send = async () => {
+    if (closed) throw new Error("Your message is not sent.");
+    greetings.reply(id, name);
+  };
   return html`<${Composer} live=${live} id="reply" to=${id} label=${`Reply to ${aliasOf(greeting)}`} placeholder="Message" onSend=${send} />`;
 }
 
@@ -165,7 +178,7 @@ function Accept({ live, greeting }) {
   const accept = () => run(async () => {
     document.getElementById("conversation-title")?.focus(); // the button disappears
     await live.greetings.accept(greeting).catch((/** @type {{code?: string}} */ error) => {
-      throw error.code === "conflict" ? new Error("This greeting can no longer be accepted.") : error;
+      throw error.code === "conflict" ? new Error("This greeting is no longer open.") : error;
     });
   });
   return html`<div class="card"><p class="sub">${canReply && "You can reply below without accepting, which shares nothing more. "}If you accept, ${matchTerms(live, greeting)}</p>
@@ -176,13 +189,15 @@ function Accept({ live, greeting }) {
 /** Declines, withdraws or deletes a greeting. @param {Props} props */
 function Close({ live, greeting }) {
   const { sent, user } = greeting;
-  const { friend, name } = partnerOf(live, greeting);
-  const [label, done] = user ? ["Delete conversation", `The conversation with ${name} is deleted.`]
-    : sent ? ["Withdraw", `The greeting to ${name} is withdrawn.`] : ["Decline", `The greeting from ${name} is declined.`];
-  const close = () => live.greetings.close(greeting).then(
+  const { friend, closed, name } = partnerOf(live, greeting);
+  /** @param {string} done */
+  const close = (done) => () => live.greetings.close(greeting).then(
     () => live.emit("say", done),
     (error) => live.choices.report(error));
-  if (!friend) return html`<button class="plain" onClick=${close}>${label}</button>`;
-  return html`<${Confirm} label=${label} subject=${`with ${name}`} action="Delete" onConfirm=${close}
-    question=${`You can no longer write to each other. ${name} stays your friend under People, and what you share does not change.`} />`;
+  if (user || closed) {
+    return html`<${Confirm} label="Delete conversation" subject=${`with ${name}`} what=${destructive.deleteConversation({ name, isFriend: Boolean(friend), accepted: Boolean(user) })}
+      onConfirm=${close(`The conversation with ${name} is deleted.`)} />`;
+  }
+  if (sent) return html`<${Confirm} label="Withdraw" what=${destructive.withdrawGreeting({ name })} onConfirm=${close(`The greeting to ${name} is withdrawn.`)} />`;
+  return html`<${Confirm} label="Decline" what=${destructive.declineGreeting({ name })} onConfirm=${close(`The greeting from ${name} is declined.`)} />`;
 }

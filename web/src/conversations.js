@@ -21,8 +21,9 @@ export function partnerOf(live, greeting) {
   const alias = aliasOf(greeting);
   if (user && friends?.has(user)) return { friend: user, name: live.nameOf(user), note: `met as ${alias}`, avatar: html`<${Avatar} live=${live} user=${user} />` };
   const ended = Boolean(user && friends);
-  const note = ended ? "ended" : user ? "accepted" : sent ? "you greeted" : "greets you";
-  return { ended, name: alias, note, avatar: html`<${AliasAvatar} live=${live} person=${greeting} away=${ended} />` };
+  const closed = live.greetings.isClosed(greeting);
+  const note = ended ? "ended" : closed ? "no longer open" : user ? "accepted" : sent ? "you greeted" : "greets you";
+  return { ended, closed, name: alias, note, avatar: html`<${AliasAvatar} live=${live} person=${greeting} away=${ended || closed} />` };
 }
 
 /** @param {{live: Live}} props */

@@ -3,8 +3,10 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { deviceText } from "./allowed.js";
 import { messageOf } from "./api.js";
 import { base } from "./config.js";
-import { Confirm, Copyable, useRequest } from "./controls.js";
+import { Confirm } from "./confirm.js";
+import { Copyable, useRequest } from "./controls.js";
 import { timeText } from "./days.js";
+import { destructive } from "./destructive.js";
 import { ago } from "./geo.js";
 import { html } from "./html.js";
 import { seen } from "./standing.js";
@@ -64,9 +66,9 @@ export function Devices({ live, created, onCreated, children }) {
       <span class="who"><span class="name">${device}</span>
         <span class="sub">${current ? "This browser" : `${kind === "app" ? "App" : "Browser"} · ${last_seen ? `last used ${seen(last_seen, live.now())}` : "not used yet"}`}</span>
         ${dropped && html`<span class="sub dropped">${droppedText(dropped, live.now())}</span>`}</span>
-      ${!current && html`<${Confirm} label="Disconnect" subject=${device} question=${`“${device}” will lose access to your account immediately.`} onConfirm=${() => revoke(device)} />`}</li>`)}</ul>
-    ${others.length > 0 && html`<div class="buttons" id="revoke-all"><${Confirm} label="Lost a phone? Sign out all other devices" action="Sign out all" onConfirm=${revokeOthers}
-      question=${`These will lose access immediately: ${others.join(", ")}. Your follow links and room invites will end, and so will unused invites for your account or from those devices. This browser stays signed in.`} /></div>`}
+      ${!current && html`<${Confirm} label="Disconnect" subject=${device} what=${destructive.disconnectDevice({ name: device, isBrowser: kind === "browser" })} onConfirm=${() => revoke(device)} />`}</li>`)}</ul>
+    ${others.length > 0 && html`<div class="buttons" id="revoke-all"><${Confirm} label="Lost a phone? Sign out all other devices" onConfirm=${revokeOthers}
+      what=${destructive.disconnectOthers({ names: others })} /></div>`}
     ${children}
     ${created ? html`<${Settings} live=${live} created=${created} used=${devices.find(({ device }) => device === created.device)} onDone=${() => onCreated(null)} />` : html`<form class="field" onSubmit=${create}>
       <label for="device-name">Connect a phone app<span class="sub block">This page shares your location only while it is on screen. An app such as OwnTracks continues in the background.</span></label>

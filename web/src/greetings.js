@@ -1,4 +1,5 @@
 // The user's greetings as the server lists them, and the replies that the user has begun.
+import { config } from "./config.js";
 import { aliasOf, cardOf } from "./discovery.js";
 import { markRead, unread } from "./unread.js";
 
@@ -17,14 +18,16 @@ const asRoom = ({ id, messages }, me) => ({ room: id, messages: messages.map(({ 
 /** @param {Shown | undefined} greeting */
 const countReceived = (greeting) => greeting?.messages.filter(({ mine }) => !mine).length ?? 0;
 
+/** A node of release 0.11 names the sender instead, so its requests cannot be matched to greetings. @param {{user: string}} request */
+const namesGreeting = ({ user }) => user.startsWith("s~");
+
 /**
  * The requests that no greeting stands for, newest first: a request outlasts its greeting.
- * A node of release 0.11 names the sender instead of the greeting, so its requests would appear twice.
  * @param {Events["request"][]} requests oldest first @param {Greeting[]} greetings
  */
 function withoutGreeting(requests, greetings) {
   const listed = new Set(greetings.map(({ id }) => id));
-  return requests.toReversed().filter(({ user }) => user.startsWith("s~") && !listed.has(user));
+  return requests.toReversed().filter((request) => namesGreeting(request) && !listed.has(request.user));
 }
 
 /** @param {{name?: string, card?: Record<string, unknown>}} person */
@@ -43,8 +46,14 @@ export class Greetings {
   #paired = new Map();
   /** @type {Greeting[]} */
   #listed = [];
+  /** The list as it was last announced. @type {Greeting[]} */
+  #announced = [];
   /** @type {Shown[]} */
   #requests = [];
+  /** The ids of the user's friend requests at the last change. @type {ReadonlySet<string> | undefined} */
+  #requested;
+  /** The greetings whose request has ended since the list was read. They may have been accepted. @type {Set<string>} */
+  #unsettled = new Set();
   #pages = pagesAtOnce;
   #reading = false;
   #outdated = false;
@@ -56,6 +65,30 @@ export class Greetings {
   constructor(live) {
     this.#live = live;
     live.on("connected", () => this.read());
+    live.on("change", () => this.#noteRequests());
+  }
+
+  #noteRequests() {
+    const [before, now] = [this.#requested, this.#live.mine.requests];
+    if (!now || now === before) return;
+    this.#requested = now;
+    if (!before) this.#announce();
+    const ended = this.#listed.filter(({ id }) => before?.has(id) && !now.has(id));
+    for (const { id } of ended) this.#unsettled.add(id);
+    if (ended.length > 0) void this.read();
+  }
+
+  /**
+   * Whether a received greeting has lost its friend request. A withdrawal, a block and an erasure all have that effect,
+   * and the page cannot tell them apart. The user's own greetings never look closed.
+   * @param {Pick<Shown, "id" | "sent" | "user">} greeting
+   */
+  isClosed({ id, sent, user }) {
+    const { mine, discovery } = this.#live;
+    const awaitsAnswer = !sent && !user;
+    if (!awaitsAnswer || config.backendFriends || !mine.requests) return false;
+    if (mine.requests.has(id) || this.#unsettled.has(id)) return false;
+    return discovery.requests.every(namesGreeting);
   }
 
   /** Newest first. @returns {Shown[]} */
@@ -72,7 +105,8 @@ export class Greetings {
   /** @param {Shown} greeting */
   isUnread(greeting) {
     const { user } = this.#live.me;
-    return unread(asRoom(greeting, user), user).length > 0;
+    const mayBeClosed = !this.#live.mine.requests || this.isClosed(greeting);
+    return !mayBeClosed && unread(asRoom(greeting, user), user).length > 0;
   }
 
   /** @param {Shown} greeting */
@@ -254,22 +288,26 @@ export class Greetings {
 
   async #readPages() {
     const { client } = this.#live;
+    const settled = [...this.#unsettled];
     let page = await client.listGreetings();
     const all = [...page.greetings];
     for (let read = 1; page.next && read < this.#pages; read++) {
       page = await client.listGreetings(page.next);
       all.push(...page.greetings);
     }
-    this.#announce(all);
+    for (const id of settled) this.#unsettled.delete(id);
     this.#listed = all;
+    this.#announce();
     this.more = Boolean(page.next);
     this.rules = { match_share: page.match_share, replies: page.replies };
   }
 
-  /** Like a notification, this omits the text. @param {Greeting[]} all */
-  #announce(all) {
-    const before = new Map(this.#listed.map((greeting) => [greeting.id, greeting]));
-    const fresh = all.filter((greeting) => countReceived(greeting) > countReceived(before.get(greeting.id)) && this.isUnread(greeting));
+  /** Like a notification, this omits the text. It waits for the requests, which say which greetings are closed. */
+  #announce() {
+    if (!this.#live.mine.requests) return;
+    const before = new Map(this.#announced.map((greeting) => [greeting.id, greeting]));
+    this.#announced = this.#listed;
+    const fresh = this.#listed.filter((greeting) => countReceived(greeting) > countReceived(before.get(greeting.id)) && this.isUnread(greeting));
     if (fresh.length === 0) return;
     const [first] = fresh;
     const name = first.user ? this.#live.nameOf(first.user) : aliasOf(first);

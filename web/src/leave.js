@@ -1,6 +1,7 @@
 // The one action that ends Discover, and with it the shares with matches.
 import { useState } from "preact/hooks";
-import { Dialog } from "./controls.js";
+import { Confirmation } from "./confirm.js";
+import { destructive } from "./destructive.js";
 import { aliasOf } from "./discovery.js";
 import { html } from "./html.js";
 import { namesOf } from "./match.js";
@@ -20,14 +21,14 @@ function locationHasOtherUse(live) {
   return [...friends.keys()].some((user) => !isMatch(live, user));
 }
 
-/** It asks only if a share or a follow link would outlast Discover, or a conversation would end. @param {{live: Live, pin: Pin, links: {active: {id: string, until: number}[], end: (id: string) => Promise<void>}}} props */
+/** It asks only if a share or a follow link would outlast Discover, or a greeting would be withdrawn. @param {{live: Live, pin: Pin, links: {active: {id: string, until: number}[], end: (id: string) => Promise<void>}}} props */
 export function LeaveButton({ live, pin, links }) {
   const [asking, setAsking] = useState(false);
   const { pool } = live.client.strangers;
   const [verb, what] = pool ? ["Leave", pool] : ["Stop", "Discover"];
   const lasting = lastingMatches(live);
   // An acceptance would reveal the user's name after the event.
-  const answered = pool ? live.greetings.acceptable.filter(({ messages }) => messages.some(({ mine }) => !mine)) : [];
+  const greeted = pool ? live.greetings.acceptable.map(aliasOf) : [];
   const { active } = links;
   const shares = lasting.length > 0 || active.length > 0;
   /** @param {boolean} keep whether the lasting shares and the links stay */
@@ -43,12 +44,12 @@ export function LeaveButton({ live, pin, links }) {
     if (live.client.rooms.size === 0) live.set({ parting: undefined }); // it would name only the links that are ending
     if (pool && !locationHasOtherUse(live)) pin.stop();
   };
-  return html`<button class="plain leave" onClick=${() => (shares || answered.length > 0 ? setAsking(true) : leave(false))}>${verb}<span class="hidden"> ${what}</span></button>
-    ${asking && html`<${Dialog} label=${`${verb} ${what}?`} onClose=${() => setAsking(false)}>
-      ${lasting.length > 0 && html`<p>You also share your location with <bdi>${namesOf(live, lasting)}</bdi>. You stay friends either way. A share without a time limit lasts until you stop it.</p>`}
-      ${active.length > 0 && html`<p>Anyone who has ${active.length > 1 ? `one of your ${active.length} live links` : "your live link"} sees your name and location
-        ${" "}until ${live.discovery.clock(Math.max(...active.map(({ until }) => until)))}, unless you stop sharing.</p>`}
-      ${answered.length > 0 && html`<p>Leaving withdraws the greetings that nobody has accepted, and ends your conversation with <bdi>${answered.map(aliasOf).join(", ")}</bdi>.</p>`}
-      <div class="buttons options"><button class="danger" onClick=${() => leave(false)}>${!shares ? verb : pool ? "Leave and stop sharing" : "Stop, and end the sharing"}</button>
-        ${shares && html`<button id="leave-keep" onClick=${() => leave(true)}>${verb}, but keep sharing</button>`}<button class="plain">Cancel</button></div><//>`}`;
+  const confirmation = () => {
+    const linksUntil = active.length > 0 ? live.discovery.clock(Math.max(...active.map(({ until }) => until))) : "";
+    const facts = { pool, matches: namesOf(live, lasting), links: active.length, linksUntil, greeted };
+    const keep = shares && html`<button id="leave-keep" onClick=${() => leave(true)}>${verb}, but keep sharing</button>`;
+    return html`<${Confirmation} what=${destructive.leaveDiscover(facts)} alternative=${keep} onConfirm=${() => leave(false)} onClose=${() => setAsking(false)} />`;
+  };
+  return html`<button class="plain leave" onClick=${() => (shares || greeted.length > 0 ? setAsking(true) : leave(false))}>${verb}<span class="hidden"> ${what}</span></button>
+    ${asking && confirmation()}`;
 }

@@ -1,7 +1,9 @@
 // Signing out, and deleting one's track or account.
 import { useState } from "preact/hooks";
 import { APIError, call, messageOf } from "./api.js";
-import { Confirm, Dialog, useRequest } from "./controls.js";
+import { Confirm, Confirmation } from "./confirm.js";
+import { useRequest } from "./controls.js";
+import { destructive } from "./destructive.js";
 import { html } from "./html.js";
 import { useTicks } from "./introductions.js";
 import { isKey } from "./session.js";
@@ -45,18 +47,19 @@ export function SignOut({ live, onLeave }) {
   const apps = useApps(() => live.freshToken(), "Tracking apps keep sharing your location after you sign out. Disconnect these:");
   const label = live.me.kept ? "Sign out" : "Switch user";
   const unsent = [live.choices.describe(live.choices.waiting.map(({ message }) => message)), live.unsent.describe()].filter(Boolean).join(", ");
-  const warning = [unsent && `The server has not confirmed ${unsent}. Signing out now discards that.`,
-    isKey(live.me.token) && "You will need a new invite link to sign in here again.",
-    isKey(live.me.token) && "Signing out does not end Discover, your rooms or your live links. End them first, or they keep showing where you were."].filter(Boolean).join(" ");
-  const ask = () => busy || run(async () => ((!live.me.guest && (await apps.read())) || warning ? setOpen(true) : onLeave()));
+  const hasKey = isKey(live.me.token);
+  const ask = () => busy || run(async () => {
+    const hasApps = !live.me.guest && (await apps.read());
+    const needsAsking = hasApps || unsent || hasKey;
+    return needsAsking ? setOpen(true) : onLeave();
+  });
   const confirm = () => run(async () => {
     await apps.disconnect();
     await onLeave();
   });
   return html`<button id="sign-out" aria-busy=${busy} onClick=${ask}>${label}</button>
     ${error && html`<p class="wrong" role="alert">You are still signed in. ${error}</p>`}
-    ${open && html`<${Dialog} label=${label} onClose=${() => setOpen(false)}>${warning && html`<p>${warning}</p>`}${apps.list}
-      <div class="buttons"><button>Cancel</button><button class="danger" onClick=${confirm}>${label}</button></div><//>`}`;
+    ${open && html`<${Confirmation} what=${destructive.signOut({ label, unsent, hasKey })} onConfirm=${confirm} onClose=${() => setOpen(false)}>${apps.list}<//>`}`;
 }
 
 /** @param {{live: Live, onErased: () => Promise<void>}} props */
@@ -79,9 +82,7 @@ export function MyData({ live, onErased }) {
   });
   return html`<section id="my-data" aria-labelledby="my-data-title"><h2 class="section" id="my-data-title">Your data</h2>
     <div class="buttons">
-      <${Confirm} label="Delete my track" onConfirm=${deleteTrack}
-        question="This deletes your track and arrivals for all days, and cannot be undone. Friends still see your latest location, and new locations are still recorded." />
-      <${Confirm} label="Delete my account" onConfirm=${deleteAccount}
-        question="This deletes your account with your track, places and friendships, and cannot be undone. Your browsers and tracking apps are disconnected." /></div>
+      <${Confirm} label="Delete my track" what=${destructive.deleteTrack()} onConfirm=${deleteTrack} />
+      <${Confirm} label="Delete my account" what=${destructive.deleteAccount()} onConfirm=${deleteAccount} /></div>
     <p class="hint ${error && "wrong"}" role="status">${busy ? "Deleting…" : error || done}</p></section>`;
 }

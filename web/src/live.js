@@ -8,6 +8,7 @@ import { Greetings } from "./greetings.js";
 import { personas, remember } from "./identity.js";
 import { socketURL } from "./config.js";
 import { welcome } from "./guest.js";
+import { isGuest, markedAsGuest } from "./guestmark.js";
 import { Handover } from "./handover.js";
 import { look } from "./look.js";
 import { paced } from "./paced.js";
@@ -237,10 +238,13 @@ export class Live {
     return of.get(user);
   }
 
-  /** Like look, for somebody in a room. Guests have no card. */
-  peerLook({ user, name }) {
+  /** Like look, for somebody in a room. Guests have no card, and their names are marked. */
+  peerLook(peer) {
+    const { user } = peer;
     const known = this.look(user);
-    if (!name || name === known.name) return known;
+    const given = peer.name || known.name;
+    const name = isGuest(peer) ? markedAsGuest(given) : given;
+    if (name === known.name) return known;
     // The map asks for each person in each frame.
     if (this.peerLooks.get(known)?.name !== name) this.peerLooks.set(known, look(user, { name, color: known.color }));
     return this.peerLooks.get(known);

@@ -81,7 +81,7 @@ function Shown({ live }) {
     <label class="my-color" title="Change your colour"><${Avatar} live=${live} self=${true} /><span class="hidden">Your colour</span>
       <input type="color" value=${color} onChange=${(e) => set({ color: e.currentTarget.value })} /></label>
     <label class="who"><span class="hidden">Your name</span>
-      <input id="my-name" maxlength="64" autocomplete="off" value=${typed ?? name} onInput=${(e) => setTyped(e.currentTarget.value)} /></label>
+      <input id="my-name" required maxlength="64" autocomplete="off" value=${typed ?? name} onInput=${(e) => setTyped(e.currentTarget.value)} /></label>
     ${typed !== null && typed !== name && html`<button class="primary">Save</button>`}
   </form>`;
 }

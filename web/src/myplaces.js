@@ -1,8 +1,11 @@
 // The user's own places: their circles on the map, and the tab that edits them.
 import L from "leaflet";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { Confirm, useRequest } from "./controls.js";
+import { config } from "./config.js";
+import { Confirm, Confirmation } from "./confirm.js";
+import { useRequest } from "./controls.js";
 import { timeText } from "./days.js";
+import { destructive } from "./destructive.js";
 import { canonical, metres } from "./geo.js";
 import { html } from "./html.js";
 import { linkIn } from "./maplinks.js";
@@ -22,6 +25,9 @@ const townZoom = 9;
 
 /** Friends see the id, so it must not reveal anything. randomUUID would require HTTPS. */
 const newID = () => Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+
+/** @param {Place} place */
+const factsOf = ({ name }) => ({ name, keepsArrivals: Boolean(config.arrivals) });
 
 /** Loads the user's places and draws them, with the one being edited. @param {Live} live @param {KithMap | null} map */
 export function usePlaces(live, map) {
@@ -90,7 +96,7 @@ export function MyPlaces({ live, map, pin, places, onShowMap }) {
         <span class="sub">${place.since ? `Here since ${timeText(place.since, live.now())}` : `Radius ${metres(place.radius_m)}`}</span></span>
       ${hasFriends && html`<button class="plain" onClick=${() => setOffering(place)}>Offer<span class="hidden"> ${place.name}</span></button>`}
       <button class="plain" onClick=${() => edit(place)}>Edit<span class="hidden"> ${place.name}</span></button>
-      <${Confirm} label="Delete" subject=${place.name} question=${`Friends will no longer be told when you arrive at “${place.name}”.`} onConfirm=${() => remove(place)} /></li>`)}</ul>`;
+      <${Confirm} label="Delete" subject=${place.name} what=${destructive.deletePlace(factsOf(place))} onConfirm=${() => remove(place)} /></li>`)}</ul>`;
 }
 
 /** The centre of the part of the map that the panel does not cover. @param {KithMap} map */
@@ -107,6 +113,7 @@ function Form({ live, map, pin, places: { all, setDraft, read }, draft, onCreate
   const { busy, error, run } = useRequest();
   const name = useRef(/** @type {HTMLElement | null} */ (null));
   const [pasted, setPasted] = useState("");
+  const [asking, setAsking] = useState(false);
   /** @param {Partial<Place>} fields */
   const change = (fields) => {
     if ("lat" in fields) setPasted("");
@@ -131,19 +138,26 @@ function Form({ live, map, pin, places: { all, setDraft, read }, draft, onCreate
     if (pin.at) change(canonical(pin.at));
     map.findMe();
   };
+  const stored = all?.find(({ id }) => id === draft.id);
+  const moved = stored && (stored.lat !== draft.lat || stored.lng !== draft.lng);
+  const resized = stored && stored.radius_m !== draft.radius_m;
+  const mayEndOffers = resized && Boolean(live.mine.friends?.size);
+  const save = () => run(async () => {
+    const { id, lat, lng, radius_m } = draft;
+    await live.call("PUT", `me/places/${id}`, { body: { name: draft.name.trim(), lat, lng, radius_m } });
+    await read();
+    if (!stored) onCreated?.(draft);
+    setDraft(null);
+  });
   /** @param {Event} event */
-  const save = (event) => {
+  const submit = (event) => {
     event.preventDefault();
     if (unreadable) return document.getElementById("place-position")?.focus(); // the circle is still elsewhere
-    const { id, lat, lng, radius_m } = draft;
-    run(async () => {
-      await live.call("PUT", `me/places/${id}`, { body: { name: draft.name.trim(), lat, lng, radius_m } });
-      await read();
-      if (!all?.some((place) => place.id === id)) onCreated?.(draft);
-      setDraft(null);
-    });
+    if (moved || mayEndOffers) setAsking(true);
+    else save();
   };
-  return html`<form class="stack inset" id="place-form" aria-label="Place" onSubmit=${save}>
+  const answers = { onConfirm: save, onClose: () => setAsking(false) };
+  return html`<form class="stack inset" id="place-form" aria-label="Place" onSubmit=${submit}>
     <label class="inline"><span>Name</span><input id="place-name" ref=${name} required maxlength="64" autocomplete="off" placeholder="Home" value=${draft.name}
       onInput=${(/** @type {FieldEvent} */ e) => change({ name: e.currentTarget.value })} /></label>
     <label class="inline"><span>Radius</span><input id="place-radius" type="range" min="0" max=${radii.length - 1} value=${radii.findIndex((r) => r >= draft.radius_m)}
@@ -159,5 +173,7 @@ function Form({ live, map, pin, places: { all, setDraft, read }, draft, onCreate
     ${!unreadable && linkIn(pasted)?.centre && html`<p class="sub" role="status">This link marks no place, so the circle is in the middle of its map. Check it before you save.</p>`}
     ${error && html`<p class="wrong" role="alert">${error}</p>`}
     <div class="buttons"><button class="primary" disabled=${busy}>Save place</button><button type="button" class="plain" onClick=${() => setDraft(null)}>Cancel</button></div>
-  </form>`;
+  </form>
+  ${asking && stored && (moved ? html`<${Confirmation} what=${destructive.movePlace(factsOf(stored))} ...${answers} />`
+    : html`<${Confirmation} what=${destructive.resizePlace(factsOf(stored))} ...${answers} />`)}`;
 }

@@ -116,7 +116,7 @@ export function OptInForm({ live, onStart, onClose }) {
       ${pools.map((pool) => html`<option value=${pool}>Only ${pool}</option>`)}<option value="">Everyone nearby</option></select></div>`;
   const friendsToo = !now.on && Boolean(live.mine.friends?.size) && !live.ghost;
   return html`<form class="optin inset" id="strangers-form" onSubmit=${submit}>
-    <div class="field"><label for="strangers-name">Alias <span class="sub">shown instead of your name</span></label><input ref=${limits.name.ref} autocomplete="off" enterkeyhint="go" ...${bind("name")} />${limits.name.counter}</div>
+    <div class="field"><label for="strangers-name">Alias <span class="sub">shown instead of your name</span></label><input required ref=${limits.name.ref} autocomplete="off" enterkeyhint="go" ...${bind("name")} />${limits.name.counter}</div>
     <div class="field"><label for="strangers-text">About you <span class="sub">optional</span></label><input ref=${limits.text.ref} autocomplete="off" placeholder="What brings you here?" ...${bind("text")} />${limits.text.counter}</div>
     <div class="field"><label for="strangers-tags">Interests <span class="sub">optional</span></label><input autocomplete="off" autocapitalize="none" placeholder="chess, hiking" ...${bind("tags")} /></div>
     ${mustChoose && group}

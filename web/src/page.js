@@ -2,7 +2,9 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { seenBy } from "./allowed.js";
 import { ArrivalsPrompt } from "./arrivals.js";
+import "./blanks.js";
 import { base, config } from "./config.js";
+import "./confirm.css";
 import { Conversation, useNotifiedGreeting } from "./conversation.js";
 import { Devices } from "./devices.js";
 import { Edges } from "./edges.js";

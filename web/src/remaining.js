@@ -1,9 +1,12 @@
 // What a person can still get after the user has removed, blocked or hidden from them. Rooms and
 // follow links are choices of their own, so they stay until the user ends them.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { Confirm } from "./confirm.js";
 import { refocusAfter } from "./controls.js";
+import { destructive } from "./destructive.js";
 import { html } from "./html.js";
 import { Kick } from "./kick.js";
+import { LeaveRoom } from "./roomexits.js";
 import { Unconfirmed } from "./unconfirmed.js";
 
 /** @import { FollowLink, Room } from "../../sdk/js/kith.js" */
@@ -75,23 +78,27 @@ export function RemainingDialog({ live, parting, links, onEndLink }) {
     const { peers = [], absent = [] } = live.client.rooms.get(id) ?? {};
     const others = [...peers.values(), ...absent.values()].filter(({ user }) => user !== live.me.user);
     if (others.length === 0) return "Nobody else is in the room.";
-    const names = others.slice(0, mostNamed).map(({ user, name }) => live.peerLook({ user, name }).name).join(", ");
+    const names = others.slice(0, mostNamed).map((peer) => live.peerLook(peer).name).join(", ");
     return `Still in the room: ${names}${others.length > mostNamed ? " and others" : ""}. Under Rooms, remove anybody whom you do not know.`;
   };
-  /** @param {string} room @param {unknown} where completes the label for screen readers */
-  const shutButton = (room, where) => {
+  /** @param {string} room @param {string} name */
+  const shutButton = (room, name) => {
     const shut = press(() => shutOut(room));
-    if (!parting.user) return html`<button class="plain shut" onClick=${shut}>End invites${where}</button>`;
-    return html`<${Kick} class="shut" live=${live} room=${room} user=${parting.user} name=${parting.name} onConfirm=${shut}>Remove them and end invites${where}<//>`;
+    if (!parting.user) return html`<${Confirm} class="shut" label="End invites" subject=${`in ${name}`} what=${destructive.endRoomLinks({ name })} onConfirm=${shut} />`;
+    return html`<${Kick} class="shut" live=${live} room=${room} user=${parting.user} name=${parting.name} onConfirm=${shut}>Remove them and end invites<span class="hidden"> in ${name}</span><//>`;
   };
-  /** @param {Room} room */
-  const roomRow = ({ room, name, hidden, role }) => html`<li key=${room} data-room=${room}>
-    <span class="who"><bdi class="name">${name || room}</bdi>${hidden && html`<span class="sub">Your location is off here</span>`}
-      ${shut.includes(room) && html`<span class="sub">Its invite links have ended. ${stillThere(room)}</span>`}
-      <${Unconfirmed} live=${live} about=${(/** @type {{room?: string}} */ message) => message.room === room} /></span>
-    ${role === "owner" && !shut.includes(room) && shutButton(room, html`<span class="hidden"> in ${name || room}</span>`)}
-    ${!hidden && html`<button class="plain hide" onClick=${press(() => live.awake().room("position", { room, on: false }))}>Hide me<span class="hidden"> in ${name || room}</span></button>`}
-    <button class="plain leave" onClick=${press(() => live.awake().room("leave", { room }))}>Leave<span class="hidden"> ${name || room}</span></button></li>`;
+  /** @param {Room} whole */
+  const roomRow = (whole) => {
+    const { room, hidden, role } = whole;
+    const name = whole.name || room;
+    return html`<li key=${room} data-room=${room}>
+      <span class="who"><bdi class="name">${name}</bdi>${hidden && html`<span class="sub">Your location is off here</span>`}
+        ${shut.includes(room) && html`<span class="sub">Its invite links have ended. ${stillThere(room)}</span>`}
+        <${Unconfirmed} live=${live} about=${(/** @type {{room?: string}} */ message) => message.room === room} /></span>
+      ${role === "owner" && !shut.includes(room) && shutButton(room, name)}
+      ${!hidden && html`<button class="plain hide" onClick=${press(() => live.awake().room("position", { room, on: false }))}>Hide me<span class="hidden"> in ${name}</span></button>`}
+      <${LeaveRoom} class="leave" subject=${name} live=${live} room=${whole} onLeave=${press(() => live.awake().room("leave", { room }))} /></li>`;
+  };
   /** @param {FollowLink} link */
   const linkRow = ({ id, name, until }) => html`<li key=${id} data-link=${id}>
     <span class="who"><bdi class="name">${name || "Live link"}</bdi><span class="sub">Until ${live.discovery.clock(until)}</span></span>

@@ -1,6 +1,8 @@
 // Reporting a person to the operator.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { Effects } from "./confirm.js";
 import { refocusAfter, useRequest } from "./controls.js";
+import { destructive } from "./destructive.js";
 import { html } from "./html.js";
 import { limitOf } from "./limit.js";
 
@@ -42,11 +44,12 @@ export function ReportDialog({ live, person: { id, name } }) {
         Report them tomorrow under Discover, Blocked, or contact the operator of this service.</p>
       <div class="buttons"><button class="primary" onClick=${close}>Close</button></div></div></dialog>`;
   }
-  return html`<dialog ref=${dialog} aria-label=${`Report ${name}`} onClose=${onClose}><form onSubmit=${submit}>
-    <h2>Report <bdi>${name}</bdi>?</h2><p>This blocks them, and tells the operator of this service who you both are and what you wrote to each other.</p>
+  const { title, action } = destructive.report({ name });
+  return html`<dialog ref=${dialog} aria-label=${title} onClose=${onClose}><form onSubmit=${submit}>
+    <h2>${title}</h2><${Effects} what=${destructive.report({ name })} />
     <div class="field"><label for="report-reason">What happened?</label>
       <input id="report-reason" required ref=${length.ref} autocomplete="off" value=${reason} onInput=${(/** @type {FieldEvent} */ e) => setReason(e.currentTarget.value)} />${length.counter}</div>
     <p class="wrong" role="alert">${error}</p>
-    <div class="buttons"><button type="button" onClick=${close}>Cancel</button><button class="danger" disabled=${busy}>Report and block</button></div>
+    <div class="buttons"><button type="button" onClick=${close}>Cancel</button><button class="danger" disabled=${busy}>${action}</button></div>
   </form></dialog>`;
 }

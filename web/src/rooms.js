@@ -2,8 +2,10 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Chat } from "./chat.js";
 import { publicLink } from "./config.js";
-import { Confirm, Copyable } from "./controls.js";
+import { Confirm } from "./confirm.js";
+import { Copyable } from "./controls.js";
 import { timeText } from "./days.js";
+import { destructive } from "./destructive.js";
 import { Distance, Facts } from "./facts.js";
 import { Avatar, useRevealed } from "./friends.js";
 import { ago, bearing, distance, metres } from "./geo.js";
@@ -14,6 +16,7 @@ import { paced } from "./paced.js";
 import { Paged } from "./paged.js";
 import { isOffline } from "./places.js";
 import { isVague } from "./precision.js";
+import { LeaveRoom, LeftRooms } from "./roomexits.js";
 import { Extend, hourMs, lifetimes } from "./roomextend.js";
 import { RoomMap, absentOf, flagsOf } from "./roommap.js";
 import { HideMe, Stored, isHidden } from "./roomprivacy.js";
@@ -86,6 +89,7 @@ export function Rooms({ live, pin, map, invited, onInviteDone, selected, onSelec
         <button id="room-chat" aria-pressed=${chat} onClick=${() => setChat(true)}>Chat${waiting(room)}</button></div></div>
       <${chat ? Chat : Room} key=${room.room} live=${live} pin=${pin} room=${room} ask=${ask} selected=${selected} onSelect=${onSelect} onShowAll=${onShowAll} />`
       : html`<p class="hint">People in a room see each other at any distance, even if they are not friends. A new room stores its messages and its members’ last locations until it ends.</p>`}
+    ${!chatting && html`<${LeftRooms} live=${live} onEnter=${(id) => enter("join", { room: id })} onEnd=${(id) => ask("close", { room: id })} />`}
     ${!chatting && !live.me.guest && html`<${Enter} live=${live} enter=${enter} /><${JoinForm} live=${live} onJoined=${show} />`}
   </div>`;
 }
@@ -93,6 +97,7 @@ export function Rooms({ live, pin, map, invited, onInviteDone, selected, onSelec
 function Room({ live, pin, room, ask, selected, onSelect, onShowAll }) {
   const [link, setLink] = useState("");
   const owner = room.role === "owner";
+  const title = room.name || room.room;
   const act = (op, fields) => ask(op, { room: room.room, ...fields });
   const invite = async () => {
     const done = await act("invite", { role: "member" });
@@ -114,7 +119,7 @@ function Room({ live, pin, room, ask, selected, onSelect, onShowAll }) {
   };
   const row = (peer) => html`<${Peer} key=${peer.user} live=${live} pin=${pin} peer=${peer} hidden=${peer === me && hidden} open=${peer.user === selected} onSelect=${onSelect}>${peer.role && control(peer)}<//>`;
   const flag = (place, i) => html`<${Peer} key=${place.user} live=${live} pin=${pin} peer=${place} open=${place.user === selected} onSelect=${onSelect}>
-    ${room.role !== "guest" && html`<button class="plain unpin" onClick=${() => act("pin", { key: room.pins[i].key })}>Remove<span class="hidden"> ${place.look.name}</span></button>`}<//>`;
+    ${room.role !== "guest" && html`<${Confirm} class="unpin" label="Remove" subject=${place.look.name} what=${destructive.removeSpot({ name: place.look.name })} onConfirm=${() => act("pin", { key: room.pins[i].key })} />`}<//>`;
   const people = [me, ...[...room.peers.values()].filter((peer) => peer !== me), ...absentOf(room)].filter(Boolean);
   return html`
     <${Paged} id="room-peers" label="People in this room" people=${people} nameOf=${(peer) => live.peerLook(peer).name} selected=${selected}>${row}<//>
@@ -122,14 +127,14 @@ function Room({ live, pin, room, ask, selected, onSelect, onShowAll }) {
     ${[...people, ...room.pins].some((item) => item !== me && Number.isFinite(item.lat)) && html`<div class="buttons"><button id="show-all" onClick=${onShowAll}>Show everyone on the map</button></div>`}
     <${Stored} room=${room} />
     ${room.role !== "guest" && html`<div class="buttons"><button id="room-invite" onClick=${invite}>Create invite link</button>
-      ${pin.at && html`<${Confirm} label="Meet at my location" action="Mark this spot" onConfirm=${() => act("pin", { key: "meet", name: "Meet here", lat: pin.at.lat, lng: pin.at.lng })}
-        question="Everyone in the room sees this exact spot, even people whom you hide from or have blocked. It stays until somebody removes it." />`}</div>`}
+      ${pin.at && html`<${Confirm} label="Meet at my location" onConfirm=${() => act("pin", { key: "meet", name: "Meet here", lat: pin.at.lat, lng: pin.at.lng })}
+        what=${destructive.markSpot({ replaces: room.pins.some(({ key }) => key === "meet") })} />`}</div>`}
     ${link && html`<${Link} key=${link} link=${link} />`}
     ${owner && html`<${Extend} live=${live} room=${room} />`}
     <div class="buttons">
-      <button class="plain" id="room-leave" onClick=${() => act("leave")}>Leave</button>
-      ${owner && html`<${Confirm} label="End all links" question="All links to this room will stop working. Current members stay in the room." onConfirm=${revoke} />
-        <${Confirm} label="End room" question="The room will end for everyone, and its messages and stored locations will be deleted." onConfirm=${() => act("close")} />`}
+      <${LeaveRoom} id="room-leave" live=${live} room=${room} onLeave=${() => act("leave")} />
+      ${owner && html`<${Confirm} label="End all links" what=${destructive.endRoomLinks({ name: title })} onConfirm=${revoke} />
+        <${Confirm} label="End room" what=${destructive.endRoom({ name: title })} onConfirm=${() => act("close")} />`}
     </div>`;
 }
 
@@ -140,6 +145,7 @@ function Link({ link }) {
 /** A person or a place in a room. */
 function Peer({ live, pin, peer, hidden, open, onSelect, children }) {
   const card = peer.look ?? live.peerLook(peer);
+  const name = peer.look?.name ?? (peer.name || live.nameOf(peer.user)); // the second line marks a guest
   const self = peer.user === live.client.user;
   const located = Number.isFinite(peer.lat);
   const offline = isOffline(peer);
@@ -149,7 +155,7 @@ function Peer({ live, pin, peer, hidden, open, onSelect, children }) {
   return html`<li ref=${useRevealed(open)} class="row peer ${open && located ? "open" : ""}" data-user=${peer.user}>
     <button class="row-head" disabled=${!located} aria-expanded=${open && located} onClick=${() => onSelect(open ? "" : peer.user, peer)}>
       <${Avatar} user=${peer.user} card=${card} away=${!located || offline} />
-      <span class="who"><span class="name">${card.name}${self ? " (you)" : ""}</span><span class="sub">${sub}</span></span>
+      <span class="who"><span class="name">${name}${self ? " (you)" : ""}</span><span class="sub">${sub}</span></span>
       ${pin.at && located && !self && html`<${Distance} item=${{ ...peer, distance_m: distance(pin.at, peer), bearing_deg: bearing(pin.at, peer) }} />`}
     </button>
     ${children}

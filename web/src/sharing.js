@@ -1,7 +1,8 @@
 // What one friend, or everyone, may see of me, until when, and what then; and the end of
 // a friendship.
 import { isShare } from "./choices.js";
-import { Confirm } from "./controls.js";
+import { Confirm } from "./confirm.js";
+import { destructive } from "./destructive.js";
 import { html } from "./html.js";
 import { optInEnd } from "./matchshare.js";
 import { ReportButton } from "./report.js";
@@ -89,11 +90,10 @@ export function EndFriendship({ live, user }) {
     live.set({ parting: { user, name, hidesInRooms: op === "block" || staysHidden } });
     live.friend(op, user);
   };
+  const met = Boolean(live.greetings.of(user));
   return html`<div class="buttons end-friendship">
-      <${Confirm} label="Remove friend" subject=${name} action="Remove" onConfirm=${() => end("remove")}
-        question="You no longer see each other as friends. They can send you a new friend request." />
-      <${Confirm} label="Block" subject=${name} onConfirm=${() => end("block")}
-        question="This ends your friendship. They cannot see your location, greet you or send you a friend request until you unblock them." />
+      <${Confirm} label="Remove friend" subject=${name} what=${destructive.removeFriend({ name, met })} onConfirm=${() => end("remove")} />
+      <${Confirm} label="Block" subject=${name} what=${destructive.blockFriend({ name, met })} onConfirm=${() => end("block")} />
       <${ReportButton} live=${live} id=${user} name=${name} />
     </div>`;
 }

@@ -1,4 +1,6 @@
 // A stranger's row in a list, and the controls against one.
+import { Confirm } from "./confirm.js";
+import { destructive } from "./destructive.js";
 import { aliasOf, cardOf } from "./discovery.js";
 import { Avatar } from "./friends.js";
 import { html } from "./html.js";
@@ -44,9 +46,14 @@ export const Draft = ({ live, id }) => live.greetings.draft(id) && html`<span cl
 /** @param {{live: Live, id: string}} props */
 export const Waiting = ({ live, id }) => html`<${Unconfirmed} live=${live} about=${(/** @type {Message & {stranger?: string}} */ message) => message.stranger === id} />`;
 
-/** @param {{live: Live, id: string, name?: string}} props */
-export function Protect({ live, id, name }) {
+/**
+ * A block can be undone, so it asks only if it would delete messages.
+ * @param {{live: Live, id: string, name?: string, hasMessages: boolean}} props
+ */
+export function Protect({ live, id, name, hasMessages }) {
   const alias = aliasOf({ name });
-  return html`<button class="plain block-stranger" onClick=${() => live.discovery.block(id, name)}>Block<span class="hidden"> ${alias}</span></button>
+  const block = () => live.discovery.block(id, name);
+  return html`${hasMessages ? html`<${Confirm} class="block-stranger" label="Block" subject=${alias} what=${destructive.blockStranger({ name: alias })} onConfirm=${block} />`
+      : html`<button class="plain block-stranger" onClick=${block}>Block<span class="hidden"> ${alias}</span></button>`}
     <${ReportButton} live=${live} id=${id} name=${alias} />`;
 }

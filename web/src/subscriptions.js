@@ -1,7 +1,9 @@
 // The server's list of the user's browsers and topics, and the warning when one is failing.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { Confirm, useRequest } from "./controls.js";
+import { Confirm } from "./confirm.js";
+import { useRequest } from "./controls.js";
 import { timeText } from "./days.js";
+import { destructive } from "./destructive.js";
 import { html } from "./html.js";
 
 /** @import { Live } from "./types.js" */
@@ -80,10 +82,10 @@ export function Subscriptions({ live, listing, here, onEnd }) {
   });
   return html`<div id="subscriptions"><ul class="rows" aria-label="Where notifications go">${listing.all?.map((s) => {
     const name = s.kind === "ntfy" ? "ntfy app" : s.id === here ? "This browser" : "Another browser";
-    const effect = s.kind === "web" && s.id !== here ? " It subscribes again when Kith is opened there, unless you disconnect it under Your devices." : "";
+    const renews = s.kind === "web" && s.id !== here;
     return html`<li class="row asked" key=${s.id}>
       <span class="who"><span class="name">${name}</span><span class="sub">${s.host} · added ${timeText(s.created, live.now())}</span>
         ${s.failing && html`<span class="sub dropped">${failureText(s, live.now())}</span>`}</span>
-      <${Confirm} label="End" subject=${`notifications through ${s.host}`} question=${`${name} will get no more notifications through ${s.host}, not even of an SOS.${effect}`} onConfirm=${() => end(s.id)} /></li>`;
+      <${Confirm} label="End" subject=${`notifications through ${s.host}`} what=${destructive.endSubscription({ name, host: s.host, renews })} onConfirm=${() => end(s.id)} /></li>`;
   })}</ul><p class="hint wrong" role="alert">${error}</p></div>`;
 }

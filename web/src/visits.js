@@ -84,7 +84,8 @@ export class Visits {
     this.#during?.push(frame);
     this.#all = applied(this.#all, frame);
     this.#refresh(); // for the order of nested places
-    if (event === "arrived") live.emit("say", `${live.nameOf(user)} arrived at ${name}.`, { user, about: `place ${user}` });
+    // Leaving one place and reaching another can come together, so neither replaces the other.
+    live.emit("say", `${live.nameOf(user)} ${event === "arrived" ? "arrived at" : "left"} ${name}.`, { user, about: `${event} ${user}` });
     live.emit("change");
   }
 

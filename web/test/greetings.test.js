@@ -29,6 +29,14 @@ test("a request is shown only if no greeting stands for it", async () => {
   assert.deepEqual([refused.failed, refused.all.map(({ id }) => id)], [true, ["s~2", "s~3", "s~1"]]);
 });
 
+test("only a received greeting without a request is closed, and none if the node's requests name their senders", () => {
+  const [asked, unasked] = [received("s~1", "Owl", "Hi"), received("s~2", "Fox", "Hi")];
+  const all = [asked, unasked, { ...unasked, sent: true }, { ...unasked, user: "fox" }];
+  const closed = (/** @type {{user: string}[]} */ requests) => all.map((greeting) => page({}, requests).isClosed(greeting));
+  assert.deepEqual(closed([{ user: "s~1" }]), [false, true, false, false]);
+  assert.deepEqual(closed([{ user: "owl" }]), [false, false, false, false]);
+});
+
 test("five pages are read, and more on request", async () => {
   const greetings = page({ listGreetings: async (cursor = "0") => ({ greetings: [received(cursor, "", "")], next: cursor < "6" ? String(Number(cursor) + 1) : undefined }) });
   await greetings.read();
@@ -42,7 +50,7 @@ test("five pages are read, and more on request", async () => {
 function writing(calls) {
   const client = { state: "open", listGreetings: async () => ({ greetings: [] }), ...calls };
   /** @type {any} */
-  const live = { client, me: { user: "ann" }, personal: new Personal("ann"), on() {}, emit() {}, awake: () => client };
+  const live = { client, me: { user: "ann" }, mine: {}, personal: new Personal("ann"), on() {}, emit() {}, awake: () => client };
   const [greetings, unsent] = [(live.greetings = new Greetings(live)), (live.unsent = new Unsent(live))];
   /** @param {string} text */
   const write = (text) => {
@@ -89,7 +97,7 @@ test("a late withdrawal spares greetings that are accepted, received or newer", 
 
 test("a stranger with whom the user has a conversation is listed once, but a namesake is not lost", async () => {
   let listed = [received("s~1", "Owl", "Hi"), received("s~2", "Alex", "Hi"), received("s~3", "", "Hi"), { ...received("s~4", "Fox", "Hi"), user: "fox" }];
-  const greetings = page({ listGreetings: async () => ({ greetings: listed }) });
+  const greetings = page({ listGreetings: async () => ({ greetings: listed }) }, [{ user: "s~1" }, { user: "s~2" }, { user: "s~3" }]);
   const strangers = ["Owl", "Alex", "Alex", "", "Fox"].map((name, i) => /** @type {any} */ ({ id: `${name}${i}`, name }));
   const shown = () => greetings.read().then(() => greetings.withoutPartners(strangers).map(({ id }) => id));
   assert.deepEqual(await shown(), ["Alex1", "Alex2", "3", "Fox4"]);

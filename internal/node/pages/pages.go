@@ -36,6 +36,7 @@ func (s *Site) Handler(cfg *config.Config, o web.Options) http.Handler {
 		return nil
 	}
 	o.PublicURL, o.MemberInvites, o.Introductions = cfg.Node.PublicURL != "", cfg.Auth.MemberInvites, cfg.Auth.MemberInvites && cfg.Auth.AllowsClientFriends()
+	o.BackendFriends = !cfg.Auth.AllowsClientFriends()
 	o.TilesURL, o.TilesAttribution, o.MapFile = cfg.UI.TilesURL, cfg.UI.TilesAttribution, s.streets != nil
 	o.LastKnown, o.KeepArrivals, o.RadiusM, o.MaxRadiusM = cfg.Presence.LastKnown, cfg.Presence.KeepArrivals, cfg.Presence.RadiusM, cfg.Presence.MaxRadiusM
 	if s.streets == nil {
