@@ -23,6 +23,7 @@ const (
 // ruleWatch is the state of a connection that has asked for `allowed` frames.
 type ruleWatch struct {
 	conn      *Conn
+	attached  <-chan struct{}
 	wantsSelf bool    // the client has also asked for `self` frames
 	reading   reading // guarded by RuleWatchers.mu
 
@@ -44,12 +45,12 @@ func (f allowedFrame) equal(other allowedFrame) bool {
 	return other.audience != nil && f.position == other.position && f.audience.Equal(other.audience)
 }
 
-// watchAllowed follows the actor's answer to connect.
-func (c *Conn) watchAllowed(connect *wire.Frame) {
+// watchAllowed reads the rules while the actor starts. attached is closed by its answer, or by the end of the connection.
+func (c *Conn) watchAllowed(connect *wire.Frame, attached <-chan struct{}) {
 	if !connect.Allowed || c.viewer != nil || c.sockets.ports.Allowed == nil {
 		return
 	}
-	w := &ruleWatch{conn: c, wantsSelf: connect.Self}
+	w := &ruleWatch{conn: c, attached: attached, wantsSelf: connect.Self}
 	c.mu.Lock()
 	c.out.allowed = w
 	c.mu.Unlock()
@@ -81,6 +82,7 @@ func (w *ruleWatch) readRules() {
 		rules, err := w.readOnce()
 		hub.ruleWatchers.endRead(w, rules, roomChanges)
 		if err == nil {
+			<-w.attached
 			c.sockets.ports.Allowed.WatchExposure(c.user, c.id, rules)
 			continue
 		}

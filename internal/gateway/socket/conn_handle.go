@@ -218,9 +218,9 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 		c.entry.self = self
 	}
 	c.mu.Unlock()
+	c.watchAllowed(f, ready)
 	c.attachLive(f, radius)
 	<-ready // of the answer, or of the end
-	c.watchAllowed(f)
 	changed, inRooms := c.arrive(claims, self)
 	if changed {
 		c.catchUp(self)

@@ -98,9 +98,9 @@ func (c *Conn) connectGuest(f *wire.Frame, raw []byte, radius float32) {
 		c.entry.room, c.entry.token = g.Room, g.Token
 	}
 	c.mu.Unlock()
+	c.watchAllowed(f, ready)
 	c.attachLive(f, radius)
 	<-ready
-	c.watchAllowed(f)
 	c.joinRooms(false)
 }
 
