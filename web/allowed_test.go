@@ -56,6 +56,8 @@ func TestAllowed_RowsAndTheChipShowExceptions(t *testing.T) {
 	n.as("alice", http.MethodPost, "/v1/me/links", map[string]any{"for_s": 600})
 	alice.run(chromedp.Reload())
 	alice.has("#self", "Friends, your room and your link can see")
+	eval[bool](alice, `(document.querySelector(".page").classList.replace("sheet-half", "sheet-low"), true)`)
+	alice.until("has the SOS button below two bars", `document.querySelector(".panel .foot").getBoundingClientRect().bottom <= innerHeight + 1`)
 	alice.click("#link")
 	alice.has(viewerEntry("room"), "Room “Ride”")
 	alice.has("#who-sees-source", "this browser")
@@ -133,6 +135,8 @@ func TestAllowed_IsNotLiveWhileFriendsLackThePosition(t *testing.T) {
 
 	alice.click("#tab-me")
 	alice.button("Stop using my location")
+	alice.has("#link", "Stopped")
+	alice.has("#self", "this browser has stopped updating it")
 	n.restartBeside(alice)
 	alice.has("#link", "No location")
 	require.NotContains(t, string(n.as("bob", http.MethodGet, "/v1/nearby", nil)), "alice")

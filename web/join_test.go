@@ -106,7 +106,7 @@ func TestRoom_OpensAgainAndPointsToItsMembers(t *testing.T) {
 	}
 	alice.has("#room-peers", "3.0 km")
 	alice.until("has zoomed in beyond Sam", `document.querySelector(".edge") ?? document.querySelector('[aria-label="Zoom in"]').click()`)
-	alice.has(`.edge[data-edge^="guest"]`, "Sam 3.0 km")
+	alice.has(`.edge[data-edge^="guest"]`, "Sam (guest) 3.0 km")
 	alice.review("room-edge")
 	alice.click("#show-all")
 	alice.lacks(".edge")

@@ -134,11 +134,19 @@ func TestRemaining_ALinkThatWasEndedOfflineEndsAtTheReconnect(t *testing.T) {
 	origin, relay := relayPaths(t, n, "/v1/ws", "/v1/me/links/"+link.ID)
 	tb := openBrowser(t, origin).signIn(origin, "kim", phone)
 	tb.has("#links-on", "Your link is active")
+	eval[bool](tb, `(() => {
+		const [send, request] = [WebSocket.prototype.send, fetch];
+		window.order = [];
+		WebSocket.prototype.send = function (frame) { frame.includes('"connect"') && order.push("connect"); return send.call(this, frame); };
+		window.fetch = (url, init) => request(url, init).then((answer) => (answer.ok && init?.method === "DELETE" && order.push("end"), answer));
+		return true;
+	})()`)
 	tb.disconnected(relay, func() {
 		tb.click("#link-end")
 		tb.has("#links", "The link is still active")
 	})
 	tb.lacks("#links-on, dialog")
+	require.Equal(t, "end connect", eval[string](tb, `order.slice(-2).join(" ")`), "the link's viewers get no position from the outage")
 	require.JSONEq(t, `{"links":[]}`, string(n.as("kim", http.MethodGet, "/v1/me/links", nil)))
 }
 

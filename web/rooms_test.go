@@ -149,7 +149,7 @@ func TestRoom_ChatAndOwnerControlsOnAPhone(t *testing.T) {
 	sam.until("is back", peopleOf("Sam (you)"))
 	checkRoomAtOneSpot(n, alice, list.Rooms[0].Room)
 	alice.confirm("End room")
-	sam.has("h1", "ended the room")
+	sam.has("h1", "has been ended by its owner")
 	alice.has("#room-end", "ended the room")
 	alice.review("room-ended")
 }

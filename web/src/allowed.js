@@ -3,6 +3,7 @@ import { timeText } from "./days.js";
 import { reasonFor } from "./discovery.js";
 
 /** @import { Allowance, Allowed } from "../../sdk/js/kith.js" */
+/** @import { Pin } from "./pin.js" */
 /** @import { Live } from "./types.js" */
 
 /** @type {Record<string, string>} */
@@ -27,6 +28,9 @@ const countExceptions = ({ friends, exceptions }) => [...exceptions.values()].fi
 /** @param {Live} live @param {Allowed} allowed */
 const hidesFromAll = (live, { friends, rooms }) => (live.me.guest ? countSeeing(rooms.values()) === 0 && rooms.size > 0 : friends.mode === "none");
 
+/** Whether the position is from this browser, which no longer reports. The server learns that only once it is stale. @param {Allowed} allowed @param {Pin} pin */
+export const isStopped = ({ position }, pin) => Boolean(position.this_device) && !pin.reports;
+
 /** For example "sees only your area until 19:04, then your location". @param {Live} live @param {Allowance} allowance */
 export function allowanceText(live, { mode, until, then = "none" }) {
   if (!until) return gets[mode];
@@ -36,40 +40,45 @@ export function allowanceText(live, { mode, until, then = "none" }) {
 /** The mark of a friend's row. There is none while every friend gets the exact position without an end. @param {Live} live @param {string} user */
 export function markOf(live, user) {
   const { allowed } = live;
-  if (!allowed) return "";
+  if (!allowed || live.replaced) return ""; // a tab without the connection learns of no change
   const isPlain = allowed.exceptions.size === 0 && allowed.friends.mode === "exact" && !allowed.friends.until;
   return isPlain ? "" : allowanceText(live, allowed.exceptions.get(user) ?? allowed.friends);
 }
 
-/** The chip of a connected page. @param {Live} live @returns {{short: string, tone: string}} */
-export function chipOf(live) {
+/** @param {Live} live @param {string} user */
+export const getsExact = ({ allowed }, user) => (allowed?.exceptions.get(user) ?? allowed?.friends)?.mode === "exact";
+
+/** The chip of a connected page. @param {Live} live @param {Pin} pin @returns {{short: string, tone: string}} */
+export function chipOf(live, pin) {
   const { allowed } = live.client;
   if (!allowed) return { short: "Connected", tone: "busy" };
   if (hidesFromAll(live, allowed)) return { short: "Hidden", tone: "off" };
   const lack = missing[allowed.position.state];
   if (lack) return { short: lack[0], tone: "bad" };
+  if (isStopped(allowed, pin)) return { short: "Stopped", tone: "off" };
   if (allowed.position.state === "withheld") return { short: "Delayed", tone: "busy" };
   const exceptions = countExceptions(allowed);
   const state = allowed.friends.mode === "area" ? "Area only" : "Live";
   return { short: exceptions > 0 ? `${state} · ${count(exceptions, "exception")}` : state, tone: "good" };
 }
 
-/** One sentence about who sees the user, without its full stop. @param {Live} live */
-export function seenBy(live) {
+/** One sentence about who sees the user, without its full stop. @param {Live} live @param {Pin} pin */
+export function seenBy(live, pin) {
   const { allowed } = live.client;
   if (live.link.state !== "open" || live.cutOff) return live.pending > 0 ? `${count(live.pending, "update")} waiting to be sent` : "Not connected";
   if (!allowed) return "Connected";
   if (hidesFromAll(live, allowed)) return "Your location is hidden";
   const lack = missing[allowed.position.state];
   if (lack) return lack[1];
-  const delayed = allowed.position.state === "withheld" ? "; some will get only a later one" : "";
-  if (live.me.guest) return `Your room can see your location${delayed}`;
+  const withheld = allowed.position.state === "withheld" ? "; some will get only a later one" : "";
+  const caveat = isStopped(allowed, pin) ? "; this browser has stopped updating it" : withheld;
+  if (live.me.guest) return `Your room can see your location${caveat}`;
   const some = (/** @type {number} */ n, /** @type {string} */ noun) => (n === 1 ? `your ${noun}` : n > 1 ? count(n, noun) : []);
   const who = new Intl.ListFormat("en-GB").format(["Friends", some(countSeeing(allowed.rooms.values()), "room"), some(countSeeing(allowed.links.values()), "link")].flat());
   const exceptions = countExceptions(allowed);
   const except = exceptions > 0 ? `, with ${count(exceptions, "exception")}` : "";
   const strangers = live.client.strangers?.on && reasonFor(live).listed ? "; strangers can see that you are nearby" : "";
-  return `${who} can see ${allowed.friends.mode === "area" ? "only your area" : "your location"}${except}${delayed}${strangers}`;
+  return `${who} can see ${allowed.friends.mode === "area" ? "only your area" : "your location"}${except}${caveat}${strangers}`;
 }
 
 /** Names the device whose position counts. @param {{device?: string, this_device?: boolean}} position */

@@ -115,7 +115,7 @@ export const destructive = {
     action: "Remove",
     warning: invitees ? invitees.length > 0 && `These people came in through the links of ${name}, and will be removed too: ${some(invitees)}. You can invite them again.`
       : `Anybody who came in through the links of ${name} will be removed too.`,
-    ends: ["Their place in the room, and all their messages in it", "All invite links to the room"],
+    ends: [`The place of ${name} in the room, and all messages from ${name} in it`, "All invite links to the room"],
     stays: ["Everybody else’s messages, and the marked spots", "Any friendship with them", "They can return with a new link"],
   }),
 
@@ -125,9 +125,10 @@ export const destructive = {
     return {
       title: `Leave “${name}”?`,
       action: "Leave",
+      warning: owner && hasHeir && "You will no longer own the room, even if you return.",
       ends: [
         "Your location in the room, and your view of its people and messages",
-        owner && hasHeir && "Your ownership, which passes to the member who has been here longest",
+        owner && hasHeir && "Your ownership, which passes to the member with an account who has been here longest",
         !keepsRoom && (guest ? "Your place as a guest. To return, you need a link" : "Your place in the room. To return to a private room, you need a link"),
       ],
       stays: [
@@ -230,6 +231,15 @@ export const destructive = {
     warning: unsent && `The server has not confirmed ${unsent}. Signing out discards that.`,
     ends: ["This browser’s location updates, notifications and drafts", hasKey && "Its sign-in, and the unused invites that it has created. To sign in here again, you need a new invite link"],
     stays: ["Signing out does not end Discover, your rooms or your live links. End them first, or they keep showing where you were"],
+  }),
+
+  /** @param {{label: string, unsent: string}} facts */
+  endGuestVisit: ({ label, unsent }) => ({
+    title: `${label}?`,
+    action: label,
+    warning: unsent && `The server has not confirmed ${unsent}. This discards that.`,
+    ends: ["This browser’s location updates and drafts", "Your visit as this guest. To return, you need a link"],
+    stays: ["Your messages in the room", "Your name in its list. To remove that too, leave the room instead"],
   }),
 
   deleteTrack: () => ({

@@ -50,7 +50,7 @@ export function guestBefore() {
 /** former = the guest that this tab is in another room, and stays if the link is refused. */
 export const guestOf = (invite, name, former) => ({ guest: true, user: "", name: name || "Guest", token: { invite, name }, at: null, former });
 
-export const deadLink = "This link is no longer valid. Ask for a new one.";
+export const deadLink = "The link that you opened is no longer valid. Ask for a new one.";
 
 /** Takes in who the server says the guest is. */
 export function welcome(me, { user, token, room }) {

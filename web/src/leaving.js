@@ -50,7 +50,7 @@ export function SignOut({ live, onLeave }) {
   const hasKey = isKey(live.me.token);
   const ask = () => busy || run(async () => {
     const hasApps = !live.me.guest && (await apps.read());
-    const needsAsking = hasApps || unsent || hasKey;
+    const needsAsking = hasApps || unsent || hasKey || live.me.guest;
     return needsAsking ? setOpen(true) : onLeave();
   });
   const confirm = () => run(async () => {
@@ -59,7 +59,8 @@ export function SignOut({ live, onLeave }) {
   });
   return html`<button id="sign-out" aria-busy=${busy} onClick=${ask}>${label}</button>
     ${error && html`<p class="wrong" role="alert">You are still signed in. ${error}</p>`}
-    ${open && html`<${Confirmation} what=${destructive.signOut({ label, unsent, hasKey })} onConfirm=${confirm} onClose=${() => setOpen(false)}>${apps.list}<//>`}`;
+    ${open && live.me.guest && html`<${Confirmation} what=${destructive.endGuestVisit({ label, unsent })} onConfirm=${confirm} onClose=${() => setOpen(false)} />`}
+    ${open && !live.me.guest && html`<${Confirmation} what=${destructive.signOut({ label, unsent, hasKey })} onConfirm=${confirm} onClose=${() => setOpen(false)}>${apps.list}<//>`}`;
 }
 
 /** @param {{live: Live, onErased: () => Promise<void>}} props */

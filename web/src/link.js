@@ -10,7 +10,7 @@ const closes = {
   4000: "the server rejected a message from this page",
   4001: "your sign-in was rejected",
   4002: "your sign-in has expired",
-  4003: "this account is open in another tab",
+  4003: "Kith is open in another tab",
   4004: "signing in timed out",
   4005: "the rate limit was exceeded",
   4100: "the server is restarting",
@@ -48,10 +48,10 @@ export function linkText(link, cutOff = false) {
 const marks = { good: "●", busy: "◌", bad: "▲", off: "○" };
 
 /** Says whether others get the user's position, or why there is no connection. */
-export function Chip({ live, onOpen }) {
+export function Chip({ live, pin, onOpen }) {
   const { link, cutOff } = live;
   const connection = linkText(link, cutOff);
-  const { short, tone } = link.state === "open" && !cutOff ? chipOf(live) : connection;
+  const { short, tone } = link.state === "open" && !cutOff ? chipOf(live, pin) : connection;
   return html`<button class="chip ${tone}" title=${connection.long} aria-label=${`${short}. Who can see me?`} id="link" data-state=${link.state} aria-haspopup="dialog" onClick=${onOpen}>
     <span aria-hidden="true">${marks[tone]}</span> ${short}</button>`;
 }

@@ -1,10 +1,10 @@
 // The sharer's side of follow links: the button, the bar that shows while one is active, and their list.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { APIError } from "./api.js";
 import { publicLink } from "./config.js";
 import { Copyable, useRequest } from "./controls.js";
 import { html } from "./html.js";
 import { addressOf, forgetAddress, keepAddress } from "./linkaddresses.js";
+import { endLink, waitingEndings } from "./linkendings.js";
 import "./links.css";
 
 /** @import { FollowLink } from "../../sdk/js/kith.js" */
@@ -80,7 +80,6 @@ export function useFollowLinks(live) {
   const { active, apply } = useLinks(live);
   const [open, setOpen] = useState(false);
   const { run, busy, error } = useRequest();
-  const unended = useRef(/** @type {Set<string>} */ (new Set())); // the links that the user has ended without reaching the server
   /** @param {number} for_s @param {string} [typed] */
   const create = (for_s, typed) => busy || run(async () => {
     const name = typed || freeName(active);
@@ -95,13 +94,10 @@ export function useFollowLinks(live) {
   });
   /** @param {string} id */
   const end = (id) => run(async () => {
-    await live.call("DELETE", `me/links/${id}`).catch((e) => {
-      if (e instanceof APIError && e.status === 404) return;
+    await endLink(live, id).catch((e) => {
       setOpen(true);
-      unended.current.add(id);
-      throw new Error(`The link is still active. ${e.message}`);
+      throw e;
     });
-    unended.current.delete(id);
     forgetAddress(live, id);
     apply((all) => all.filter((link) => link.id !== id));
     live.emit("say", "The link has ended.");
@@ -110,7 +106,7 @@ export function useFollowLinks(live) {
   });
   const online = live.link.state === "open";
   useEffect(() => {
-    if (online) for (const id of unended.current) end(id);
+    if (online) for (const id of waitingEndings(live)) end(id);
   }, [online]);
   const button = !live.me.guest && html`<button class="float share-link" id="share-link" onClick=${() => create(hourS)}>
       <svg viewBox="0 0 24 24" aria-hidden="true"><path d="M12 15V3M8 7l4-4 4 4M7 11H5v10h14V11h-2" /></svg>Share a 1-hour link<span class="hidden"> to your live location</span></button>

@@ -10,10 +10,12 @@ import { socketURL } from "./config.js";
 import { welcome } from "./guest.js";
 import { isGuest, markedAsGuest } from "./guestmark.js";
 import { Handover } from "./handover.js";
+import { repeatEndings } from "./linkendings.js";
 import { look } from "./look.js";
 import { paced } from "./paced.js";
 import { personalOf } from "./personal.js";
 import { Places } from "./places.js";
+import { roomEndText } from "./roomend.js";
 import { keep } from "./session.js";
 import { ShareTaps } from "./sharetaps.js";
 import { Unsent } from "./unsent.js";
@@ -37,7 +39,6 @@ const replaced = 4003;
 /** The close code for a client that the page itself has closed. */
 const closedHere = 1000;
 
-const roomEnds = { kicked: "The owner removed you from the room.", closed: "The owner ended the room.", ended: "The room has ended.", too_many: "The room is full." };
 const roomFull = "One of your rooms is full. You will enter it when someone leaves or goes offline.";
 
 /** A tab that closes its client to delete the account stays the holder, because a new login could create the account again. */
@@ -77,6 +78,7 @@ export class Live {
     this.roomEnd = ""; // why the user is no longer in a room, until dismissed
     /** The person whom the user has just removed, blocked or hidden from. @type {import("./remaining.js").Parting | undefined} */
     this.parting = undefined;
+    this.lastRooms = new Map(); // as of the previous event, since the client forgets a room before it reports the end
     this.fullRooms = new Set(); // the ids of the rooms in which the user waits for a seat
     this.onVisibility = () => {
       this.client.setBackground(document.hidden);
@@ -98,7 +100,7 @@ export class Live {
       self: true,
       allowed: true,
       ack_delay_ms: 0, // the pin and the status line follow `pending`
-      token: () => this.freshToken(),
+      token: () => repeatEndings(this).then(() => this.freshToken()),
       user: this.me.user || undefined, // the client cannot read it from a browser key
       name: this.me.guest ? "guest" : this.me.user, // a new guest has no ID yet
       people: !this.me.guest,
@@ -373,10 +375,12 @@ export class Live {
     }
     if (event === "closed" && !(reason === "too_many" && this.fullRooms.has(room))) {
       this.fullRooms.delete(room);
-      this.roomEnd = roomEnds[reason] ?? "You are no longer in the room.";
+      this.roomEnd = roomEndText(reason, this.lastRooms.get(room)?.name);
       this.emit("say", this.roomEnd);
     }
-    if (event !== "positions") this.emit("change");
+    if (event === "positions") return;
+    this.lastRooms = new Map(this.client.rooms);
+    this.emit("change");
   }
 
   // The server repeats this after each reconnect.

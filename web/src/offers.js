@@ -1,5 +1,6 @@
 // Places that friends offer to the user, and the dialog that offers one to them.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { getsExact } from "./allowed.js";
 import { APIError } from "./api.js";
 import { useRequest } from "./controls.js";
 import { metres } from "./geo.js";
@@ -47,9 +48,9 @@ export function Offers({ live, offers, onChange, onShow }) {
   const [first, several] = [offers[0], offers.length > 1];
   /** @param {Offer} offer */
   const buttons = (offer) => html`<div class="buttons">
-    <button class=${several ? "" : "primary"} disabled=${busy} onClick=${() => settle(() => live.client.acceptOffer(offer.id).then(() => [offer]))}>Accept<span class="hidden"> ${offer.name}</span></button>
+    <button class=${several ? "" : "primary"} disabled=${busy} onClick=${() => settle(() => live.awake().acceptOffer(offer.id).then(() => [offer]))}>Accept<span class="hidden"> ${offer.name}</span></button>
     <button onClick=${() => onShow(offer)}>Show<span class="hidden"> ${offer.name} on the map</span></button>
-    <button class="plain" disabled=${busy} onClick=${() => settle(() => live.client.declineOffer(offer.id).then(() => []))}>Decline<span class="hidden"> ${offer.name}</span></button></div>`;
+    <button class="plain" disabled=${busy} onClick=${() => settle(() => live.awake().declineOffer(offer.id).then(() => []))}>Decline<span class="hidden"> ${offer.name}</span></button></div>`;
   return html`${first && !several && html`<div class="card offer">
       <p><b>${live.nameOf(first.from)} offers you the place “${first.name}”.</b></p>
       <p class="sub">If you accept, friends who see your exact location are told when you come within ${metres(first.radius_m)} of it, and when you leave.</p>
@@ -65,13 +66,13 @@ export function Offers({ live, offers, onChange, onShow }) {
 /** @param {{live: Live, place: Place, onClose: () => void}} props */
 export function OfferDialog({ live, place, onClose }) {
   const friends = friendsOf(live);
-  const [chosen, setChosen] = useState(friends.length <= family ? friends.map(({ user }) => user) : []);
+  const [chosen, setChosen] = useState(friends.length <= family ? friends.map(({ user }) => user).filter((user) => getsExact(live, user)) : []);
   const { busy, error, run } = useRequest();
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   useLayoutEffect(() => dialog.current?.showModal(), []);
   /** @param {boolean} on */
   const send = (on) => run(async () => {
-    for (const user of chosen) await live.client.offerPlace(place.id, user, on);
+    for (const user of chosen) await live.awake().offerPlace(place.id, user, on);
     live.emit("say", on ? `${place.name} was offered to ${chosen.map((user) => live.nameOf(user)).join(", ")}.` : `The offer of ${place.name} was withdrawn.`);
     dialog.current?.close();
   });

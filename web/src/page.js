@@ -191,7 +191,7 @@ export function Page({ town, offered, licences, onSwitch, onErased, invited, onI
         ${asksWhere && html`<${WhereAmI} pin=${pin} live=${live} onClose=${() => setAskWhere(false)} onApp=${() => openMe("device-name")} />`}
         <${Toasts} live=${live} said=${said} onSelect=${select} /></div>
       <button class="float self" id="self" onClick=${() => setTab("me")}>
-        <${Avatar} live=${live} self=${true} /><span class="who"><span class="name">${live.self.name}</span><span class="sub">${seenBy(live)}</span></span>
+        <${Avatar} live=${live} self=${true} /><span class="who"><span class="name">${live.self.name}</span><span class="sub">${seenBy(live, pin)}</span></span>
       </button>
       ${links.button}
       <div class="float tools">
@@ -202,7 +202,7 @@ export function Page({ town, offered, licences, onSwitch, onErased, invited, onI
       <section class="panel" id="panel" ref=${panel} aria-label="Friends and settings" tabindex="-1">
         <div class="top">
           <button class="handle" aria-expanded=${sheet === "tall"} onClick=${() => setSheet(next(sheet))}><span class="hidden">${sheet === "tall" ? "Show more of the map" : "Show more of the list"}</span></button>
-          <header class="head"><h1><${Brand} /></h1><${Chip} live=${live} onOpen=${() => setAsksWho(true)} /></header>
+          <header class="head"><h1><${Brand} /></h1><${Chip} live=${live} pin=${pin} onOpen=${() => setAsksWho(true)} /></header>
         </div>
         ${conversation && html`<${Conversation} live=${live} notify=${messagePrompt} onLocate=${locate} ...${conversation} />`}
         <div class="bars" hidden=${Boolean(conversation)}>

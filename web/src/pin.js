@@ -100,6 +100,11 @@ export class Pin {
     return this.live.now() >= this.at?.until;
   }
 
+  /** Whether this browser keeps the position current: by measuring, by hand, or as a person of the demo. */
+  get reports() {
+    return this.following || Boolean(this.fix) || this.demo;
+  }
+
   get otherDeviceLeads() {
     return Boolean(this.server) && !this.server.this_device;
   }

@@ -71,6 +71,7 @@ export function Rooms({ live, pin, map, invited, onInviteDone, selected, onSelec
     choose(id);
     setChat(false);
     live.set({ roomEnd: "" });
+    document.getElementById("tab-panel")?.scrollTo(0, 0); // the forms are below the room
   };
   const chatting = chat && room;
   const waiting = (r) => {

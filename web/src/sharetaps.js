@@ -12,6 +12,8 @@
 
 /** Taps within this time belong to one decision, in ms. */
 const togetherMs = 120_000;
+/** Taps within this time follow each other at once, in ms. */
+const atOnceMs = 15_000;
 /** The taps for this many friends are kept. */
 const mostKept = 200;
 
@@ -69,9 +71,10 @@ export class ShareTaps {
 
   /** What follows when the mode of a timed share is changed. @param {string} user @param {Share} share */
   afterMode(user, share) {
-    const { chosenAt, timedAt } = this.#of(user, share);
+    const { chosenAt = 0, timedAt = 0 } = this.#of(user, share);
     // A mode that was chosen together with the duration must not outlast it.
-    const durationCameFirst = isRecent(timedAt) && !isRecent(chosenAt);
+    const followsAtOnce = Date.now() - timedAt < atOnceMs && timedAt - chosenAt > atOnceMs;
+    const durationCameFirst = isRecent(timedAt) && (followsAtOnce || !isRecent(chosenAt));
     return durationCameFirst ? share.mode : share.then ?? "none";
   }
 }

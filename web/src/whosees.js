@@ -1,6 +1,6 @@
 // The answer to "Who can see me?": everybody whom the user allows a position, each with the action that ends it.
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { allowanceText, deviceText, seenBy } from "./allowed.js";
+import { allowanceText, deviceText, isStopped, seenBy } from "./allowed.js";
 import { isShare } from "./choices.js";
 import { config } from "./config.js";
 import { reasonFor } from "./discovery.js";
@@ -54,10 +54,10 @@ function Friends({ live, allowed: { friends, exceptions } }) {
 function Others({ live, allowed, links, leave }) {
   const rooms = [...allowed.rooms].map(([room, allowance]) => {
     const name = live.client.rooms.get(room)?.name;
-    const hidden = allowance.mode === "none" && !live.ghost;
+    const hidden = allowance.mode === "none";
     return html`<${Entry} key=${`room ${room}`} live=${live} id=${`room ${room}`} name=${name ? `Room “${name}”` : "Room"} text=${allowanceText(live, allowance)} mode=${allowance.mode}
       about=${(/** @type {Message} */ m) => m.room === room}>
-      <${Action} label=${hidden ? "Show me" : "Hide me"} subject=${`in ${name || "this room"}`} onClick=${() => showPosition(live, room, hidden)} /><//>`;
+      ${!live.ghost && html`<${Action} label=${hidden ? "Show me" : "Hide me"} subject=${`in ${name || "this room"}`} onClick=${() => showPosition(live, room, hidden)} />`}<//>`;
   });
   const followers = [...allowed.links].map(([id, allowance]) => {
     const name = links.active.find((link) => link.id === id)?.name;
@@ -70,8 +70,9 @@ function Others({ live, allowed, links, leave }) {
   return (rooms.length > 0 || followers.length > 0 || on) && html`<ul class="rows">${rooms}${followers}${strangers}</ul>`;
 }
 
-/** @param {{live: Live, pin: Pin, position: Allowed["position"]}} props */
-function Source({ live, pin, position }) {
+/** @param {{live: Live, pin: Pin, allowed: Allowed}} props */
+function Source({ live, pin, allowed }) {
+  const { position } = allowed;
   const use = async () => {
     const wrong = await pin.use();
     if (wrong) live.emit("say", wrong);
@@ -79,7 +80,7 @@ function Source({ live, pin, position }) {
   const isMissing = position.state === "none" || position.state === "stale";
   return html`${position.state !== "none" && html`<p class="sub" id="who-sees-source">The location comes from ${deviceText(position)}.</p>`}
     ${isMissing && config.lastKnown && !live.me.guest && html`<p class="sub">Friends whom you allow it can still see your last known location.</p>`}
-    ${isMissing && !pin.demo && html`<div class="buttons"><button class="primary" onClick=${use}>Use my location</button></div>`}`;
+    ${(isMissing || isStopped(allowed, pin)) && !pin.demo && html`<div class="buttons"><button class="primary" onClick=${use}>Use my location</button></div>`}`;
 }
 
 /** @param {{live: Live, pin: Pin, links: Links, leave: unknown, onClose: () => void}} props leave is the button that ends Discover */
@@ -94,12 +95,13 @@ export function WhoSees({ live, pin, links, leave, onClose }) {
   const close = ({ target }) => target === dialog.current && onClose();
   return html`<dialog ref=${dialog} id="who-sees" class="stack" aria-labelledby="who-sees-title" onClose=${close}>
     <h2 id="who-sees-title" tabindex="-1" autofocus>Who can see me?</h2>
-    <p role="status">${seenBy(live)}.${isOutdated && " This is what the server said last."}</p>
+    <p role="status">${seenBy(live, pin)}.${isOutdated && " This is what the server said last."}</p>
     ${allowed && html`
-      ${!isOutdated && html`<${Source} live=${live} pin=${pin} position=${allowed.position} />`}
+      ${!isOutdated && html`<${Source} live=${live} pin=${pin} allowed=${allowed} />`}
       <div class="onlookers">
         ${!live.me.guest && html`<${Friends} live=${live} allowed=${allowed} />`}
         <${Others} live=${live} allowed=${allowed} links=${links} leave=${leave} /></div>`}
+    ${allowed && !live.me.guest && html`<p class="sub">To friends, a hide looks like going offline: your last location stays for a short time.</p>`}
     <div class="buttons"><button id="who-sees-done" onClick=${() => dialog.current?.close()}>Done</button></div>
   </dialog>`;
 }

@@ -4,13 +4,15 @@ import { chipOf, markOf, seenBy } from "../src/allowed.js";
 
 const entries = (all = {}) => new Map(Object.entries(all).map(([id, mode]) => [id, typeof mode === "string" ? { mode } : mode]));
 
+const pin = { reports: true };
+
 function page({ friends = "exact", exceptions, rooms, links, state = "current", strangers, guest } = {}) {
-  const allowed = { friends: { mode: friends }, exceptions: entries(exceptions), rooms: entries(rooms), links: entries(links), position: { state } };
+  const allowed = { friends: { mode: friends }, exceptions: entries(exceptions), rooms: entries(rooms), links: entries(links), position: { state, this_device: true } };
   return { me: { guest }, link: { state: "open" }, allowed, client: { allowed, strangers }, clockAhead: 0 };
 }
 
 test("the sentence names everybody who is allowed a position", () => {
-  const says = (given) => seenBy(page(given));
+  const says = (given) => seenBy(page(given), pin);
   assert.equal(says(), "Friends can see your location");
   assert.equal(says({ rooms: { hidden: "none" } }), "Friends can see your location");
   assert.equal(says({ rooms: { ride: "exact" } }), "Friends and your room can see your location");
@@ -25,9 +27,10 @@ test("the sentence names everybody who is allowed a position", () => {
 });
 
 test("the chip says Live only while others get a current position", () => {
-  const chips = [{}, { state: "none" }, { state: "stale" }, { state: "withheld" }, { friends: "none" }, { friends: "area" }].map((given) => chipOf(page(given)).short);
+  const chips = [{}, { state: "none" }, { state: "stale" }, { state: "withheld" }, { friends: "none" }, { friends: "area" }].map((given) => chipOf(page(given), pin).short);
   assert.deepEqual(chips, ["Live", "No location", "Not live", "Delayed", "Hidden", "Area only"]);
-  assert.equal(chipOf({ ...page(), client: {} }).short, "Connected");
+  assert.equal(chipOf({ ...page(), client: {} }, pin).short, "Connected");
+  assert.equal(chipOf(page(), { reports: false }).short, "Stopped");
 });
 
 test("rows are marked once friends get different things", () => {

@@ -39,7 +39,7 @@ test("a file that deletes something on the server asks first, or has a reason no
     "friends.js": "answers or cancels a friend request, which can be sent again",
     "greetings.js": "acts for conversation.js and leave.js, which ask",
     "introductions.js": "dismisses a suggestion",
-    "links.js": "ends a live link: to stop sharing takes one tap",
+    "linkendings.js": "ends a live link: to stop sharing takes one tap",
     "offers.js": "drops the duplicate of an accepted offer",
     "push.js": "turns off a switch that can be turned on again",
     "roomextend.js": "deletes the room that it has just created by accident",

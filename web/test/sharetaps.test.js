@@ -34,6 +34,11 @@ test("a mode and a duration give the same share in either order", (t) => {
   }
 });
 
+test("a duration belongs to the mode that follows at once, also soon after another change", (t) => {
+  assert.equal(after(t, "none", "exact", 0.5, "time", "none"), "none>exact");
+  assert.equal(after(t, "none", "exact", 0.5, "time", 0.5, "none"), "none");
+});
+
 test("a mode that was meant for a limited time does not become the lasting one", (t) => {
   assert.equal(after(t, "area", "exact", "time", "none"), "none>area");
   assert.equal(after(t, "exact", "time", 30, "none"), "none");
