@@ -51,16 +51,16 @@ func newMode(n *Node) mode {
 // singleMode is a node in memory-only mode.
 type singleMode struct{ n *Node }
 
-func (m singleMode) connect() []part                            { return []part{m.reserveDatabase} }
-func (singleMode) readTick() time.Duration                      { return 0 }
-func (singleMode) wireHistory(to store.Appender) store.Appender { return to }
-func (singleMode) wireHost(*hostSetup)                          {}
+func (m singleMode) connect() []part                              { return []part{m.reserveDatabase} }
+func (singleMode) readTick() time.Duration                        { return 0 }
+func (singleMode) wireHistory(to store.Appender) store.Appender   { return to }
+func (singleMode) wireHost(*hostSetup)                            {}
 func (singleMode) wireServices(o status.Overview) status.Reporter { return o }
-func (singleMode) openRouter(context.Context) (closer, error)   { return nothing, nil }
-func (singleMode) openInstance(context.Context) (closer, error) { return nothing, nil }
-func (singleMode) forward(_, _ http.Handler)                    {}
-func (singleMode) moveUsers(context.Context) bool               { return false }
-func (singleMode) cut(context.Context, *sync.WaitGroup)         {}
+func (singleMode) openRouter(context.Context) (closer, error)     { return nothing, nil }
+func (singleMode) openInstance(context.Context) (closer, error)   { return nothing, nil }
+func (singleMode) forward(_, _ http.Handler)                      {}
+func (singleMode) moveUsers(context.Context) bool                 { return false }
+func (singleMode) cut(context.Context, *sync.WaitGroup)           {}
 
 func (m singleMode) reserveDatabase(ctx context.Context) (closer, error) {
 	r := membership.SingleReservation(m.n.store, m.n.cfg.Node.Name, m.n.log, m.n.fail)
