@@ -3,7 +3,7 @@ import { APIError } from "./api.js";
 
 /** @import { Live } from "./types.js" */
 
-/** A connection, and with it an SOS, waits at most this long for the endings, in ms. */
+/** A connection or an SOS waits at most this long for the endings, in ms. */
 const withinMs = 2000;
 
 /** @param {Live} live @returns {string[]} */
@@ -23,14 +23,19 @@ export async function endLink(live, id) {
 /** @param {PromiseSettledResult<unknown>} result */
 const foundNoServer = (result) => result.status === "rejected" && [0, 502, 503, 504].includes(result.reason.status);
 
+/** @param {Live} live */
+const repeatEndings = (live) => Promise.allSettled(waitingEndings(live).map((id) => live.call("DELETE", `me/links/${id}`, { signal: AbortSignal.timeout(withinMs) })));
+
 /**
  * Precedes each connection, which would send the viewers the positions that have waited too. If the server
  * is unreachable, the attempt to connect fails with it, unless an SOS or another choice depends on it.
  * @param {Live} live
  */
-export async function repeatEndings(live) {
-  const results = await Promise.allSettled(waitingEndings(live).map((id) => live.call("DELETE", `me/links/${id}`, { signal: AbortSignal.timeout(withinMs) })));
-  if (!results.some(foundNoServer)) return;
+export async function endBeforeConnecting(live) {
+  if (!(await repeatEndings(live)).some(foundNoServer)) return;
   const isUrgent = live.choices.waiting.length > 0 || live.client.sosCalls.has(live.me.user);
   if (!isUrgent) throw new Error("the server is unreachable");
 }
+
+/** The client's fetch. Without a connection, it carries the positions of an SOS. @param {Live} live @returns {typeof fetch} */
+export const fetchAfterEndings = (live) => (url, init) => repeatEndings(live).then(() => fetch(url, init));

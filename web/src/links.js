@@ -123,9 +123,10 @@ function facts(live, links) {
 /** @param {{live: Live, links: FollowLink[], onOpen: () => void, onEnd: (id: string) => void}} props */
 function Bar({ live, links, onOpen, onEnd }) {
   const one = links.length === 1;
+  const isEnding = links.some(({ id }) => waitingEndings(live).includes(id));
   const hidden = links.every(({ id }) => live.allowed?.links.get(id)?.mode === "none");
   return html`<div class="bar" id="links-on">
-    <span class="who"><b>${one ? "Your link is active" : `${links.length} links are active`}</b><span>${facts(live, links)}${hidden && " · you are hidden"}</span></span>
+    <span class="who"><b>${one ? "Your link is active" : `${links.length} links are active`}</b><span>${facts(live, links)}${hidden && " · you are hidden"}${isEnding && " · waiting to end"}</span></span>
     <button class="plain" id="links-view" onClick=${onOpen}>View<span class="hidden"> links</span></button>
     ${one && html`<button class="plain" id="link-end" onClick=${() => onEnd(links[0].id)}>End<span class="hidden"> link</span></button>`}</div>`;
 }

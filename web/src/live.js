@@ -10,7 +10,7 @@ import { socketURL } from "./config.js";
 import { welcome } from "./guest.js";
 import { isGuest, markedAsGuest } from "./guestmark.js";
 import { Handover } from "./handover.js";
-import { repeatEndings } from "./linkendings.js";
+import { endBeforeConnecting, fetchAfterEndings } from "./linkendings.js";
 import { look } from "./look.js";
 import { paced } from "./paced.js";
 import { personalOf } from "./personal.js";
@@ -100,7 +100,8 @@ export class Live {
       self: true,
       allowed: true,
       ack_delay_ms: 0, // the pin and the status line follow `pending`
-      token: () => repeatEndings(this).then(() => this.freshToken()),
+      token: () => endBeforeConnecting(this).then(() => this.freshToken()),
+      fetch: fetchAfterEndings(this),
       user: this.me.user || undefined, // the client cannot read it from a browser key
       name: this.me.guest ? "guest" : this.me.user, // a new guest has no ID yet
       people: !this.me.guest,

@@ -41,7 +41,7 @@ function Friends({ live, allowed: { friends, exceptions } }) {
     const again = () => live.share(user, live.shareTaps.earlier(user, live.wanted(user) ?? friend) ?? "exact");
     return html`<${Entry} key=${user} live=${live} id=${`friend ${user}`} name=${name} text=${allowanceText(live, friend)} mode=${friend.mode} about=${(/** @type {Message} */ m) => isShare(m, user)}>
       ${showsNothing(friend) ? html`<${Action} label="Stop hiding" subject=${`from ${name}`} onClick=${again} />`
-        : html`<${Action} label="Hide" subject=${`from ${name}`} onClick=${() => live.share(user, "none")} />`}<//>`;
+        : html`<${Action} label=${friend.mode === "none" ? "Keep hiding" : "Hide"} subject=${`from ${name}`} onClick=${() => live.share(user, "none")} />`}<//>`;
   };
   const hides = friends.mode === "none";
   return html`<ul class="rows">

@@ -60,7 +60,7 @@ func acrossOldRows(t *testing.T, run func(t *testing.T, c *cleanup, migrate func
 			defer c.sql.Close()
 			run(t, c, func() upgraded {
 				require.NoError(t, c.db.Close())
-				c.exec("ALTER TABLE choice DROP COLUMN idle_at; DROP INDEX event_recipient; DROP INDEX erasing_public;" + forget)
+				c.exec("ALTER TABLE choice DROP COLUMN idle_at; DROP INDEX event_recipient; DROP INDEX erasing_public; DROP INDEX friendship_restricted;" + forget)
 				return open()
 			})
 		})
