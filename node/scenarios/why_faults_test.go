@@ -80,12 +80,13 @@ func TestH4_WhyNamesTheOtherPlaces(t *testing.T) {
 		says("ann sees bob in the list of strangers" + strangers)
 		ann.request(msg{"type": "strangers", "on": false})
 
+		const optedOut = ", because they are not friends, and ann has not opted in to meet strangers."
 		ann.request(msg{"type": "room", "op": "create", "room": "trip-to-the-lake", "open": true})
-		says("ann does not see bob, because they are not friends.")
+		says("ann does not see bob" + optedOut)
 		bob.request(msg{"type": "room", "op": "join", "room": "trip-to-the-lake"})
-		says("ann sees bob in room trip-to-the-lake" + strangers)
+		says("ann sees bob in room trip-to-the-lake, but not in the nearby view" + optedOut)
 		bob.request(msg{"type": "room", "op": "position", "room": "trip-to-the-lake", "on": false})
-		says("ann does not see bob, because they are not friends.")
+		says("ann does not see bob" + optedOut)
 		bob.request(msg{"type": "room", "op": "leave", "room": "trip-to-the-lake"})
 
 		tw.befriend("ann", "bob")
