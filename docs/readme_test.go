@@ -39,6 +39,8 @@ func quotations() []quotation {
 		quote("| %s ms of CPU per user and hour", cell(node, "CPU per user and hour, ms", "")),
 		quote("; %s kB of memory per user", cell(node, "Resident memory per user, kB", "")),
 		quote("99 %% of positions reach friends within %s ms", cell(node, "Fix to push, p99, ms", "")),
+		quote("needs %s times the CPU time", sentence(`**Geometric mean** | **%s**`)),
+		quote("takes %s bytes, against %s.", sentence(`sharded, %s dedicated`), sentence(`dedicated, %s in Erlang`)),
 		quote("for up to %s users", sentence(`%s | Calculated from`)),
 	}
 }

@@ -8,11 +8,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
-// This file is the table of docs/privacy.md#what-ends-what. consent_run_test.go plays it on whole nodes.
+// This file is the whole table that docs/privacy.md#what-ends-what summarizes. consent_run_test.go plays it on whole nodes.
 
 // gain is a column of the table: something that another person can get of kim.
 type gain string
@@ -47,7 +48,7 @@ var gainOfChannel = map[string]gain{
 	"introductions": "", // an introduction shows nothing before it becomes a friendship
 }
 
-// reasonsToStay are the notes of the table, which a cell cites by number.
+// reasonsToStay are cited by the cells, by number.
 var reasonsToStay = []string{
 	"It comes from another choice, which Kim must end separately. Viewers of a link are anonymous, so a block cannot cover them.",
 	"A conversation carries no position. Kim ends it by deleting it, or by removing or blocking him.",
@@ -153,33 +154,46 @@ func TestConsent_EveryRowAndColumnHasItsCells(t *testing.T) {
 	}
 }
 
+// phrases name the columns in the manual.
+var phrases = map[gain]string{
+	pastArrivals: "her recent arrivals", queuedNotices: "their queued notifications", messages: "their conversation",
+	strangerEntry: "her entry in lists of strangers", roomPosition: "her position in the room", guestPosition: "his guests' view of it",
+	linkPosition: "the follow link",
+}
+
+// loss says what max loses, by the shorter of the two lists.
+func (r *endingRow) loss(t *testing.T) string {
+	ends, stays := slices.DeleteFunc(slices.Clone(gains), func(g gain) bool { return !r.ends(g) }), slices.DeleteFunc(slices.Clone(gains), r.ends)
+	start, listed := "Everything except ", stays
+	switch {
+	case len(stays) == 0:
+		return "Everything"
+	case len(ends) < len(stays):
+		start, listed = "Only ", ends
+	}
+	var words []string
+	for _, g := range listed {
+		require.Contains(t, phrases, g)
+		words = append(words, phrases[g])
+	}
+	return start + english.OxfordWordSeries(words, "and")
+}
+
+// The manual joins rows that have the same cells, and names only the exceptions.
 func TestConsent_TheTableIsThatOfTheManual(t *testing.T) {
-	var want strings.Builder
-	// The manual shows the columns as two tables, which fit on a page.
-	split := slices.Index(gains, pastArrivals) + 1
-	for _, columns := range [][]gain{gains[:split], gains[split:]} {
-		want.WriteString("| Kim |")
-		for _, g := range columns {
-			fmt.Fprintf(&want, " %s |", g)
-		}
-		fmt.Fprintf(&want, "\n|%s\n", strings.Repeat("---|", len(columns)+1))
-		for _, row := range endingRows {
-			fmt.Fprintf(&want, "| %s |", row.name)
-			for _, g := range columns {
-				if row.ends(g) {
-					want.WriteString(" ends |")
-				} else {
-					fmt.Fprintf(&want, " **stays** (%s) |", row.cell(g))
-				}
-			}
-			want.WriteString("\n")
-		}
-		want.WriteString("\n")
-	}
-	for i, reason := range reasonsToStay {
-		fmt.Fprintf(&want, "%d. %s\n", i+1, reason)
-	}
 	page, err := os.ReadFile("../../docs/privacy.md")
 	require.NoError(t, err)
-	require.True(t, strings.Contains(string(page), "\n\n"+want.String()+"\n"), "docs/privacy.md must have this text:\n%s", want.String())
+	_, table, _ := strings.Cut(string(page), "| Kim | Max loses |\n|---|---|\n")
+	table, _, _ = strings.Cut(table, "\n\n")
+	stated, played := map[string]string{}, map[string]string{}
+	for line := range strings.Lines(table) {
+		actions, loss, _ := strings.Cut(strings.Trim(line, "| \n"), " | ")
+		for action := range strings.SplitSeq(actions, "; ") {
+			stated[strings.ToLower(action)] = loss
+		}
+	}
+	for _, row := range endingRows {
+		played[strings.ToLower(row.name)] = row.loss(t)
+	}
+	require.Equal(t, played, stated)
 }
