@@ -1,10 +1,10 @@
-# Three nodes for 100,000 users online. They need Redis, PostgreSQL and a Secret named kith: see docs/deployment.md.
+# Three of these nodes serve 100,000 users online. They need Redis, PostgreSQL and a Secret named kith: see docs/deployment.md.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: kith
 spec:
-  replicas: 3
+  # Set the replicas with kubectl scale. With a number here, each apply would stop all further pods at once.
   minReadySeconds: 75  # a rollout does not wait for a pod's drain, so this separates the waves
   strategy:
     rollingUpdate: {maxSurge: 25%, maxUnavailable: 0}  # a wave starts its new pods first
@@ -13,6 +13,8 @@ spec:
   template:
     metadata:
       labels: {app: kith}
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp,data  # they hold nothing of value
     spec:
       terminationGracePeriodSeconds: 195  # longer than preStop plus node.drain_within
       enableServiceLinks: false           # they would set KITH_PORT and similar variables
@@ -38,6 +40,7 @@ spec:
                 fieldRef: {fieldPath: metadata.name}
             - {name: KITH_NODE_DRAIN_WITHIN, value: 3m}  # a minute for each 30,000 users of a pod
             - {name: KITH_NODE_ADMIN, value: ":9090"}  # restricted by the NetworkPolicy
+            # - {name: KITH_STORE_RETENTION, value: 90d}  # deletes older history; without it, history is kept forever
           ports:
             - {name: http, containerPort: 8080}
             - {name: admin, containerPort: 9090}

@@ -88,6 +88,7 @@ func (cmd *doctorCommand) Run(c *console) error {
 		}},
 		{"cluster", func() []doctor.Finding { _, found := stored(); return found }},
 		{"node.admin", func() []doctor.Finding { return runningFindings(ctx, &cfg) }},
+		{"push.private_key", func() []doctor.Finding { return pushKeyFindings(&cfg) }},
 		{"push.ntfy_daily", func() []doctor.Finding { return ntfyFindings(ctx, &cfg) }},
 		{"feed", func() []doctor.Finding { return feedFindings(ctx, &cfg) }},
 	} {
@@ -116,6 +117,14 @@ func runningFindings(ctx context.Context, cfg *config.Config) []doctor.Finding {
 		return nil
 	}
 	return []doctor.Finding{{Level: doctor.Faulty, What: "node " + stats.Node.Instance + ": " + stats.Node.Problem}}
+}
+
+// pushKeyFindings is no warning, because a backend may notify its own apps instead.
+func pushKeyFindings(cfg *config.Config) []doctor.Finding {
+	if cfg.Push.PrivateKey != "" {
+		return nil
+	}
+	return []doctor.Finding{{What: "not set, so an SOS reaches no closed browser", Do: "for Web Push, set it to the output of kith config push-key"}}
 }
 
 // keySetFindings fetches the identity provider's keys as a node does.

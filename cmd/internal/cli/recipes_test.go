@@ -60,7 +60,7 @@ var explainedDifferences = []difference{
 	{"strangers.enabled: true -> false", familyRecipes, "A family's server has no strangers, so nobody should be able to list themselves."},
 	{"auth.member_invites: false -> true", familyRecipes, "A family has no backend that creates accounts. The command says so."},
 	{
-		"push.private_key:  -> ********", initRecipes,
+		"push.private_key:  -> ********", append([]string{kubernetes}, initRecipes...),
 		"An SOS must reach a closed browser. Messages pass, encrypted, through the browser's push service. A secret cannot be built in.",
 	},
 	{"node.listen: :8080 -> 127.0.0.1:8080", initRecipes, "Positions must not cross a network without TLS. A container's port is published or routed instead."},

@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -31,7 +32,7 @@ import (
 
 // deployment is the part of configs/kubernetes.yaml that the test carries out.
 type deployment struct {
-	Replicas        int
+	Replicas        int `yaml:"-"` // from the manual
 	MinReadySeconds int `yaml:"minReadySeconds"`
 	Strategy        struct {
 		RollingUpdate struct {
@@ -105,7 +106,11 @@ func newKubelet(t *testing.T, hosts []Host, storeURL, redisURL, ingress string) 
 
 	manual, err := os.ReadFile("../../../docs/deployment.md")
 	require.NoError(t, err)
-	fill := strings.NewReplacer("INGRESS_ADDRESS_RANGE", ingress, "postgres://kith:PASSWORD@postgres/kith", storeURL, "redis://redis:6379", redisURL)
+	k.Replicas, err = strconv.Atoi(string(regexp.MustCompile(`--replicas=(\d+)`).FindSubmatch(manual)[1]))
+	require.NoError(t, err)
+	pushKey, err := servers.Kith{Binary: k.binary}.Command(t.Context(), "config", "push-key").Output()
+	require.NoError(t, err)
+	fill := strings.NewReplacer(`"$(kith config push-key)"`, strings.TrimSpace(string(pushKey)), "INGRESS_ADDRESS_RANGE", ingress, "postgres://kith:PASSWORD@postgres/kith", storeURL, "redis://redis:6379", redisURL)
 	for _, m := range regexp.MustCompile(`--from-literal=(.*?)(?: \\)?\n`).FindAllStringSubmatch(string(manual), -1) {
 		k.secret = append(k.secret, strings.Replace(fill.Replace(m[1]), `"$(openssl rand -hex 32)"`, rand.Text()+rand.Text(), 1))
 	}
