@@ -323,7 +323,7 @@ components:
       summary: Greet or block a stranger
       description: |
         A `request` is a greeting; see `POST /v1/strangers/{id}/greet`. Answered by `ok`. If it is accepted, each of
-        the two shares `area` with the other until they change that.
+        the two shares `area` with the other, by default until their own opt-in ends.
         With `auth.client_friends: false`, a greeting causes the webhook `stranger.greeted`, but no friend request.
       examples:
         - payload: {"type": "friend", "id": "q1", "op": "request", "stranger": "s~k3VvQ0m1x2Yb7RtA", "text": "Hello"}
