@@ -20,11 +20,14 @@ func (tb *tab) button(words string) {
 	tb.until("has a button "+words, `document.querySelector("#tab-panel") && [...document.querySelectorAll("button")].some((e) => e.textContent.includes(`+quote(words)+`) && (e.click(), true))`)
 }
 
+// forAllDevices removes what the user's card says only in the browser that has sent the position.
+const forAllDevices = `.replace("; this browser has stopped updating it", "")`
+
 // picture is what a page says of its person and all their people.
 const picture = `(() => {
 	if (!document.querySelector("#tab-people[aria-selected=true]")) return void document.querySelector("#tab-people").click();
 	return JSON.stringify([
-		document.querySelector("#self").textContent, document.querySelector("#self .avatar").style.getPropertyValue("--who"),
+		document.querySelector("#self").textContent` + forAllDevices + `, document.querySelector("#self .avatar").style.getPropertyValue("--who"),
 		[...document.querySelectorAll(".row[data-user], .request[data-user]")].map((e) => [e.dataset.user, e.dataset.is ?? e.dataset.asks ?? "", e.querySelector(".name").textContent]).sort(),
 	]);
 })()`
@@ -47,7 +50,7 @@ func agree(what, expression string, tabs ...*tab) {
 
 // seenBy looks at what my own card says of who sees me.
 func seenBy(words string) string {
-	return `document.querySelector("#self .sub").textContent === ` + quote(words)
+	return `document.querySelector("#self .sub").textContent` + forAllDevices + ` === ` + quote(words)
 }
 
 // choose sets a select.

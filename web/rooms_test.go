@@ -150,7 +150,7 @@ func TestRoom_ChatAndOwnerControlsOnAPhone(t *testing.T) {
 	checkRoomAtOneSpot(n, alice, list.Rooms[0].Room)
 	alice.confirm("End room")
 	sam.has("h1", "has been ended by its owner")
-	alice.has("#room-end", "ended the room")
+	alice.has("#room-end", "“Ride” has been ended by its owner")
 	alice.review("room-ended")
 }
 
