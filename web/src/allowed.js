@@ -45,9 +45,6 @@ export function markOf(live, user) {
   return isPlain ? "" : allowanceText(live, allowed.exceptions.get(user) ?? allowed.friends);
 }
 
-/** @param {Live} live @param {string} user */
-export const getsExact = ({ allowed }, user) => (allowed?.exceptions.get(user) ?? allowed?.friends)?.mode === "exact";
-
 /** The chip of a connected page. @param {Live} live @param {Pin} pin @returns {{short: string, tone: string}} */
 export function chipOf(live, pin) {
   const { allowed } = live.client;

@@ -1,6 +1,5 @@
 // Places that friends offer to the user, and the dialog that offers one to them.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { getsExact } from "./allowed.js";
 import { APIError } from "./api.js";
 import { useRequest } from "./controls.js";
 import { metres } from "./geo.js";
@@ -66,7 +65,7 @@ export function Offers({ live, offers, onChange, onShow }) {
 /** @param {{live: Live, place: Place, onClose: () => void}} props */
 export function OfferDialog({ live, place, onClose }) {
   const friends = friendsOf(live);
-  const [chosen, setChosen] = useState(friends.length <= family ? friends.map(({ user }) => user).filter((user) => getsExact(live, user)) : []);
+  const [chosen, setChosen] = useState(friends.length <= family ? friends.map(({ user }) => user).filter((user) => live.client.allowedFor(user)?.mode === "exact") : []);
   const { busy, error, run } = useRequest();
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   useLayoutEffect(() => dialog.current?.showModal(), []);

@@ -101,7 +101,7 @@ export function WhoSees({ live, pin, links, leave, onClose }) {
       <div class="onlookers">
         ${!live.me.guest && html`<${Friends} live=${live} allowed=${allowed} />`}
         <${Others} live=${live} allowed=${allowed} links=${links} leave=${leave} /></div>`}
-    ${allowed && !live.me.guest && html`<p class="sub">To friends, a hide looks like going offline: your last location stays for a short time.</p>`}
+    ${allowed && !live.me.guest && html`<p class="sub">After you hide, friends still see your last location for a short time.</p>`}
     <div class="buttons"><button id="who-sees-done" onClick=${() => dialog.current?.close()}>Done</button></div>
   </dialog>`;
 }
