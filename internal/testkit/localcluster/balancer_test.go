@@ -59,9 +59,16 @@ func (c *Cluster) awaitChecks(t *testing.T, nodes ...string) {
 	}
 }
 
+// sweepPath is the path, unknown to Kith, with which nginx looks for frozen nodes.
+const sweepPath = "/v1/.sweep"
+
 // echo returns the body of a call, and counts it.
 func echo(calls *atomic.Int32) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == sweepPath {
+			http.NotFound(w, r)
+			return
+		}
 		if strings.HasPrefix(r.URL.Path, "/v1/") || strings.HasPrefix(r.URL.Path, "/in/") {
 			calls.Add(1)
 		}
@@ -104,32 +111,27 @@ func callEach(t *testing.T, c *Cluster, methods map[string]string) (n int32) {
 
 func TestBalancerAvoidsAFrozenNode(t *testing.T) {
 	withEachBalancer(t, func(t *testing.T, opt Options) {
-		var served atomic.Int32
-		var frozen atomic.Bool
-		c := behind(t, opt, echo(&served), echo(&served), func(_ http.ResponseWriter, r *http.Request) {
-			if frozen.Load() {
-				<-t.Context().Done()
+		// Equally loaded nodes take turns, so the frozen node's place decides whether a check or a socket meets it first.
+		for place := range 3 {
+			var served atomic.Int32
+			var frozen atomic.Bool
+			nodes := []http.HandlerFunc{echo(&served), echo(&served), echo(&served)}
+			nodes[place] = func(http.ResponseWriter, *http.Request) {
+				if frozen.Load() {
+					<-t.Context().Done()
+				}
 			}
-		})
-		frozen.Store(true)
-		if opt.HAProxy { // it takes an upgrade elsewhere before its check has failed
-			require.Equal(t, callEach(t, c, map[string]string{"/v1/ws": "GET"}), served.Swap(0))
-		}
-		c.awaitChecks(t, "n3")
-		require.Equal(t, callEach(t, c, httpCalls), served.Load())
-
-		// With least connections, a socket cannot be tied to the node that has passed its check. One
-		// that reaches the frozen node connects after its client's timeout, within the same 25 s.
-		var sockets sync.WaitGroup
-		defer sockets.Wait()
-		for range 10 {
-			sockets.Go(func() {
-				assert.Eventually(t, func() bool {
-					attempt, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-					defer cancel()
-					return call(attempt, http.MethodGet, c.URL+"/v1/ws", "", nil, nil) == nil
-				}, 25*time.Second, 10*time.Millisecond)
-			})
+			c := behind(t, opt, nodes...)
+			frozen.Store(true)
+			for range 3 {
+				upgrade, cancel := context.WithTimeout(t.Context(), 25*time.Second)
+				err := call(upgrade, http.MethodGet, c.URL+"/v1/ws", "", nil, nil)
+				cancel()
+				require.NoError(t, err)
+				require.EqualValues(t, 1, served.Swap(0))
+			}
+			c.awaitChecks(t, fmt.Sprint("n", place+1))
+			require.Equal(t, callAll(t, c), served.Load())
 		}
 	})
 }

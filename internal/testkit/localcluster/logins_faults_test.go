@@ -62,7 +62,7 @@ func loginsWithoutLinks(t *testing.T, haproxy bool) {
 			defer cutLinks(t, n, "drop")()
 		}
 		time.Sleep(20 * time.Second) // the keepalives are overdue
-		t.Logf("RESULT %s: the slowest login took %v", t.Name(), signInAll(t, c, []string{"ann", "bob", "cy"}, "phone"))
+		requireSecondDevices(t, c, []string{"ann", "bob", "cy"})
 		for _, n := range c.Nodes {
 			assert.True(t, n.isReady(t.Context()), n.Name)
 		}
@@ -89,17 +89,22 @@ func occupyTwoNodes(t *testing.T, c *Cluster) (users []string) {
 	return users
 }
 
-// requireSecondDevices adds a user who has no home yet.
+// requireSecondDevices adds a user who has no home yet. Each new device then starts an SOS.
 func requireSecondDevices(t *testing.T, c *Cluster, users []string) {
-	slowest := signInAll(t, c, append(users, "newcomer"), "tablet")
+	clients, slowest := signInAll(t, c, append(users, "newcomer"), "tablet")
 	t.Logf("RESULT %s: the slowest login took %v", t.Name(), slowest)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for _, client := range clients {
+		_, err := client.SetSOS(ctx, true)
+		require.NoError(t, err)
+	}
 }
 
 // signInAll connects a device of each user through the balancer, until the test ends. The SDK retries.
-func signInAll(t *testing.T, c *Cluster, users []string, device string) (slowest time.Duration) {
+func signInAll(t *testing.T, c *Cluster, users []string, device string) (clients []*kith.Client, slowest time.Duration) {
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
-	var clients []*kith.Client
 	for _, user := range users {
 		client := kith.New(kith.Options{
 			URL: c.SocketURL(), Device: device,
@@ -110,7 +115,7 @@ func signInAll(t *testing.T, c *Cluster, users []string, device string) (slowest
 		require.NoError(t, err)
 		clients = append(clients, client)
 	}
-	return eventually(t, time.Minute, func() error {
+	return clients, eventually(t, time.Minute, func() error {
 		for i, client := range clients {
 			if client.Stats().Connections == 0 {
 				return fmt.Errorf("%s is not signed in", users[i])

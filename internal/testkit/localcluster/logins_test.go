@@ -19,6 +19,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/testkit/port"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
@@ -57,14 +58,19 @@ func startLoginRig(t *testing.T, opt Options) *loginRig {
 	return r
 }
 
-// restart replaces a node with one that has additional variables. It does not wait for readiness.
-func (r *loginRig) restart(t *testing.T, n *Node, env ...string) {
+// launch replaces a node with one that has additional variables.
+func (r *loginRig) launch(t *testing.T, n *Node, env ...string) {
 	n.Stop()
 	r.opt.Env = append(r.env[:len(r.env):len(r.env)], env...)
 	k, err := n.command()
 	require.NoError(t, err)
 	n.Process, err = k.Launch()
 	require.NoError(t, err)
+}
+
+// restart is launch, and waits for the start to end. The node need not become ready.
+func (r *loginRig) restart(t *testing.T, n *Node, env ...string) {
+	r.launch(t, n, env...)
 	eventually(t, patience, func() error {
 		if err := call(t.Context(), http.MethodGet, "http://"+n.Public+"/readyz", "", nil, nil); err != nil {
 			if text := err.Error(); !strings.Contains(text, `"reason"`) || strings.Contains(text, "starting") {
@@ -226,18 +232,45 @@ func TestOneNodeCannotStopLogins(t *testing.T) {
 	})
 }
 
-func TestHAProxyAvoidsABadNode(t *testing.T) {
-	servers.Need(t, "haproxy")
-	r := startLoginRig(t, Options{HAProxy: true})
+func TestBalancerAvoidsABadNode(t *testing.T) {
+	for _, name := range []string{"nginx", "haproxy"} {
+		t.Run(name, func(t *testing.T) {
+			servers.Need(t, name)
+			avoidBadNode(t, startLoginRig(t, Options{HAProxy: name == "haproxy"}))
+		})
+	}
+}
+
+func avoidBadNode(t *testing.T, r *loginRig) {
 	odd := r.Nodes[2]
 	served := func(t *testing.T) {
 		r.requireLogins(t)
 		r.requireTrackerSOS(t)
+		var ws *websocket.Conn
+		eventually(t, patience, func() (err error) {
+			ws, err = r.signIn(t, r.URL)
+			return err
+		})
+		requireSocketSOS(t, ws)
 	}
 	t.Run("frozen", func(t *testing.T) {
 		odd.Signal(syscall.SIGSTOP)
 		defer odd.Signal(syscall.SIGCONT)
 		served(t)
+	})
+	t.Run("starting", func(t *testing.T) {
+		noRedis, err := port.Spare()
+		require.NoError(t, err)
+		r.launch(t, odd, "KITH_REDIS_URL=redis://"+noRedis)
+		starting := func() error {
+			if err := call(t.Context(), http.MethodGet, "http://"+odd.Public+"/readyz", "", nil, nil); !strings.Contains(fmt.Sprint(err), "starting") {
+				return fmt.Errorf("the node is not starting: %v", err)
+			}
+			return nil
+		}
+		eventually(t, patience, starting)
+		served(t)
+		require.NoError(t, starting())
 	})
 	t.Run("a wrong secret", func(t *testing.T) {
 		r.restart(t, odd, "KITH_AUTH_HS256_SECRET="+strings.Repeat("typo", 8))

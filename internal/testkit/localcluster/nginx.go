@@ -27,7 +27,7 @@ func (c *Cluster) writeNginxConfig() error {
 	changes := []string{"http {\n", section, "listen 80;", listen + ";", "events {", events}
 	if c.opt.RoundRobin {
 		changes = append(changes, "hash $request_id;", "", "auth_request /.ready;", "",
-			"least_conn;", "", "kith_sockets 1;", "", "auth_request        /.ready_for_sockets;", "",
+			"least_conn;", "", "kith_sockets 1;", "", "auth_request        /.sweep;", "",
 			"fail_timeout=5s", "max_fails=0", "error timeout;", "error timeout http_503;")
 	}
 	text := exampleServers.ReplaceAllStringFunc(configs.Nginx, func(group string) (lines string) {
