@@ -98,6 +98,7 @@ type Others struct {
 	broke   map[mesh.Node]time.Time // when messages to or from them were lost last
 	dropped []model.Instance        // buried, but perhaps only cut off; at most cluster.MaxOthers
 	met     mesh.Nodes              // have had a stream with this node, or were there before it
+	crashes crashes
 
 	restricted []restriction // oldest first; at most maxRestrictions
 	unknown    time.Time     // when restrictions were last missed
@@ -107,7 +108,7 @@ type Others struct {
 func Open(ctx context.Context, cfg *config.Config, explicit *Override, way courier.Config, p Ports) (*Others, error) {
 	o := &Others{
 		ports: p, config: cfg, grace: cfg.Presence.OfflineGrace, pace: cfg.Presence.FixInterval,
-		died: map[mesh.Node]time.Time{}, broke: map[mesh.Node]time.Time{},
+		died: map[mesh.Node]time.Time{}, broke: map[mesh.Node]time.Time{}, crashes: crashes{},
 		entry: entry{done: make(chan struct{})}, deaths: make(chan struct{}, 1),
 	}
 	o.buried.Store(new(mesh.Nodes))
@@ -276,6 +277,7 @@ func (o *Others) changed(v *cluster.View) {
 			}
 		}
 	}
+	o.crashes.follow(v, time.Now())
 	o.dropped = slices.DeleteFunc(o.dropped, func(i model.Instance) bool {
 		m := v.Process(i)
 		back := m != nil && m.Here()

@@ -112,6 +112,9 @@ func (c ClusterOverview) addPeers(s *nodeStatus) {
 			s.Dead = append(s.Dead, m.Name)
 		}
 	}
+	for _, name := range c.Others.Crashing() {
+		s.Problems = append(s.Problems, problem("restarts", name, "keeps crashing and restarting; check its log, its memory limit and its probes"))
+	}
 	if names := c.Others.WithoutUDP(); len(names) > 0 {
 		s.Warnings = append(s.Warnings, problem("link", s.Member.Instance.Name, membership.NoUDP+"; "+membership.OpenUDP(names)))
 	}

@@ -15,7 +15,7 @@ import (
 
 // problemOrder lists the codes of problems, causes before their effects.
 var problemOrder = []string{
-	"database", "redis", "certificate", "files", "node_dead", "fault", "auth", "writes", "draining", "starting", "link", "memory", "disk", "cpu", "overload", "service",
+	"database", "redis", "certificate", "files", "node_dead", "restarts", "fault", "auth", "writes", "draining", "starting", "link", "memory", "disk", "cpu", "overload", "service",
 }
 
 // warningOrder lists the codes of warnings, the most urgent first.

@@ -34,19 +34,47 @@ func TestEveryAlertFires(t *testing.T) {
 	}
 }
 
-// checkDashboard checks that each panel has data, and that the metrics in the alert rules exist.
-func checkDashboard(t *testing.T, c *Cluster) {
+// prometheus is the address of a server that scrapes a cluster, and has the supplied alert rules.
+type prometheus string
+
+func startPrometheus(t *testing.T, c *Cluster) prometheus {
 	servers.Need(t, "prometheus")
 	dir := t.TempDir()
-	config := fmt.Sprintf("scrape_configs: [{job_name: kith, scrape_interval: 2s, static_configs: [{targets: [%q, %q, %q]}]}]",
-		c.Nodes[0].Admin, c.Nodes[1].Admin, c.Nodes[2].Admin)
+	config := fmt.Sprintf(`global: {scrape_interval: 2s, evaluation_interval: 2s}
+rule_files: [alerts.yaml]
+scrape_configs: [{job_name: kith, static_configs: [{targets: [%q, %q, %q]}]}]`, c.Nodes[0].Admin, c.Nodes[1].Admin, c.Nodes[2].Admin)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "config.yaml"), []byte(config), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "alerts.yaml"), []byte(readConfig(t, "alerts.yaml")), 0o600))
 	address, err := port.Spare()
 	require.NoError(t, err)
-	prometheus, err := servers.Launch(exec.Command("prometheus", "--config.file=config.yaml", "--storage.tsdb.path=data", "--web.listen-address="+address), dir)
+	server, err := servers.Launch(exec.Command("prometheus", "--config.file=config.yaml", "--storage.tsdb.path=data", "--web.listen-address="+address), dir)
 	require.NoError(t, err)
-	defer prometheus.Stop()
+	t.Cleanup(server.Stop)
+	return prometheus(address)
+}
 
+// query returns the series that an expression has now.
+func (p prometheus) query(t *testing.T, expression string) ([]any, error) {
+	var response struct{ Data struct{ Result []any } }
+	err := call(t.Context(), http.MethodGet, "http://"+string(p)+"/api/v1/query?query="+url.QueryEscape(expression), "", nil, &response)
+	return response.Data.Result, err
+}
+
+// await waits until an expression has a series.
+func (p prometheus) await(t *testing.T, expression string) {
+	t.Helper()
+	eventually(t, patience, func() error {
+		series, err := p.query(t, expression)
+		if err == nil && len(series) == 0 {
+			return fmt.Errorf("no data for %s", expression)
+		}
+		return err
+	})
+}
+
+// checkDashboard checks that each panel has data, and that the metrics in the alert rules exist.
+func checkDashboard(t *testing.T, c *Cluster) {
+	server := startPrometheus(t, c)
 	var dashboard struct {
 		Panels []struct{ Targets []struct{ Expr string } }
 	}
@@ -59,14 +87,6 @@ func checkDashboard(t *testing.T, c *Cluster) {
 		}
 	}
 	for _, query := range queries {
-		eventually(t, patience, func() error {
-			var response struct{ Data struct{ Result []any } }
-			notNaN := url.QueryEscape(query + " >= 0")
-			err := call(t.Context(), http.MethodGet, "http://"+address+"/api/v1/query?query="+notNaN, "", nil, &response)
-			if err == nil && len(response.Data.Result) == 0 {
-				return fmt.Errorf("no data for %s", query)
-			}
-			return err
-		})
+		server.await(t, query+" >= 0") // not NaN
 	}
 }
