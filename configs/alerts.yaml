@@ -23,10 +23,10 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "Prometheus finds no node to scrape. Check the pods and the service discovery."}
       - alert: KithRestarts
-        # A deploy and its rollback are two restarts.
-        expr: changes(process_start_time_seconds[15m]) > 2 and on (job, instance) kith:node
+        # A deploy, its rollback and the rotation of a secret are four restarts.
+        expr: changes(process_start_time_seconds[30m]) > 4 and on (job, instance) kith:node
         labels: {severity: critical}
-        annotations: {summary: "The node keeps restarting. Check its log, its memory limit and its probes."}
+        annotations: {summary: "The node keeps restarting. Ask its service manager for the cause, such as a memory limit or a failed probe."}
       - alert: KithNoReaper
         expr: sum by (job) (kith_reaper_leading) == 0
         for: 5m

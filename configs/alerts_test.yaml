@@ -51,13 +51,13 @@ tests:
   - name: a node is killed every half minute
     interval: 15s
     input_series:
-      - {series: 'up{job="friends",instance="a"}', values: 1+0x40 0 1 0 1 0 1 0 1 0 1}
-      - {series: 'kith_store_up{job="friends",instance="a"}', values: 1+0x40 stale 1 stale 1 stale 1 stale 1 stale 1}
-      - {series: 'process_start_time_seconds{job="friends",instance="a"}', values: 1+0x40 stale 615 stale 645 stale 675 stale 705 stale 735}
+      - {series: 'up{job="friends",instance="a"}', values: 1+0x40 0 1 0 1 0 1 0 1 0 1 1 1}
+      - {series: 'kith_store_up{job="friends",instance="a"}', values: 1+0x40 stale 1 stale 1 stale 1 stale 1 stale 1 1 1}
+      - {series: 'process_start_time_seconds{job="friends",instance="a"}', values: 1+0x40 stale 615 stale 645 stale 675 stale 705 stale 735 735 735}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 10m, exp_samples: []}
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 12m
+        eval_time: 13m
         exp_samples: [{labels: '{alertname="KithRestarts"}', value: 1}]
 
   - name: a deploy with a long drain, its rollback and a replaced pod fire nothing
@@ -71,6 +71,15 @@ tests:
       - {series: 'kith_store_up{job="friends",instance="b"}', values: 1+0x5 stale}
     promql_expr_test:
       - {expr: 'last_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: []}
+
+  - name: four intended restarts fire nothing
+    interval: 1m
+    input_series:
+      - {series: 'up{job="friends",instance="a"}', values: 1+0x20}
+      - {series: 'kith_store_up{job="friends",instance="a"}', values: 1+0x20}
+      - {series: 'process_start_time_seconds{job="friends",instance="a"}', values: 1 1 100 100 220 220 340 340 460+0x12}
+    promql_expr_test:
+      - {expr: 'last_over_time(ALERTS[20m])', eval_time: 20m, exp_samples: []}
 
   - name: two healthy clusters fire nothing, in one job or in two
     interval: 1m

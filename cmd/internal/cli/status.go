@@ -148,7 +148,7 @@ var reaperTerms = map[string]string{
 	"keep": "running", "spare": "running (this node)", "hold": "being replaced by a new process",
 	"rejoin": "missing from the cluster; its last heartbeat has not expired", "nudge": "running, but its heartbeats do not reach Redis",
 	"recall": "running, but not registered in Redis", "claim": "dead; cleanup is pending", "resume": "dead; being cleaned up",
-	"standoff": "not checked until Redis has been up for liveness.grace",
+	"standoff": "not checked until this node has reached Redis for liveness.grace",
 
 	"grace": "Redis is new or has had an outage", "health": "this node is too slow", "view": "a registered node is missing",
 	"stable": "a node has just failed or returned", "error": "Redis has returned an error",

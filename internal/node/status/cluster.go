@@ -113,7 +113,7 @@ func (c ClusterOverview) addPeers(s *nodeStatus) {
 		}
 	}
 	for _, name := range c.Others.Crashing() {
-		s.Problems = append(s.Problems, problem("restarts", name, "keeps crashing and restarting; check its log, its memory limit and its probes"))
+		s.Problems = append(s.Problems, problem("restarts", name, "keeps crashing and restarting; ask its service manager for the cause, such as a memory limit or a failed probe. This report ends once it has run for three minutes"))
 	}
 	if names := c.Others.WithoutUDP(); len(names) > 0 {
 		s.Warnings = append(s.Warnings, problem("link", s.Member.Instance.Name, membership.NoUDP+"; "+membership.OpenUDP(names)))

@@ -22,7 +22,7 @@ func TestFault_Alerts(t *testing.T) {
 			restart(t, n)
 			c.statusSays(t, patience, "Healthy: 3 nodes")
 		}
-		server.await(t, "count(changes(process_start_time_seconds[15m]) == 1) == 3")
+		server.await(t, "count(changes(process_start_time_seconds[30m]) == 1) == 3")
 		time.Sleep(150 * time.Second) // longer than most rules wait
 		for _, alerts := range []string{`max_over_time(ALERTS{alertstate="firing"}[1h])`, "ALERTS"} {
 			series, err := server.query(t, alerts)
@@ -35,7 +35,7 @@ func TestFault_Alerts(t *testing.T) {
 		c := start(t, Options{})
 		server := startPrometheus(t, c)
 		server.await(t, "count(kith:node) == 3")
-		for range 3 {
+		for range 5 {
 			c.Nodes[2].Kill()
 			require.NoError(t, c.Nodes[2].Start(t.Context()))
 			time.Sleep(10 * time.Second)

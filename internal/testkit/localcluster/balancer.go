@@ -39,10 +39,9 @@ func (c *Cluster) startBalancer(ctx context.Context) (err error) {
 	return c.balancer.Ready(ctx, func() bool { return servers.Status(ctx, c.URL+"/healthz") != 0 })
 }
 
-// writeHAProxyConfig adapts the example configuration to the addresses of the first three nodes,
-// and to a limit of 4,096 open files.
+// writeHAProxyConfig adapts the example configuration to the addresses of the first three nodes.
 func (c *Cluster) writeHAProxyConfig() error {
-	changes := []string{"bind :80", "bind " + c.opt.Listen, "maxconn 16384", "maxconn 1000"}
+	changes := []string{"bind :80", "bind " + c.opt.Listen}
 	for i := range 3 {
 		changes = append(changes, "n"+strconv.Itoa(i+1)+".example.com:8080", c.Nodes[i%len(c.Nodes)].Public)
 	}

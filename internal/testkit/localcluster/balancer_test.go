@@ -136,6 +136,20 @@ func TestBalancerAvoidsAFrozenNode(t *testing.T) {
 	})
 }
 
+func TestBalancerTakesAnSOSPastANodeThatHasJustFrozen(t *testing.T) {
+	withEachBalancer(t, func(t *testing.T, opt Options) {
+		var served atomic.Int32
+		var frozen atomic.Bool
+		c := behind(t, opt, echo(&served), echo(&served), func(http.ResponseWriter, *http.Request) {
+			if frozen.Load() {
+				<-t.Context().Done()
+			}
+		})
+		frozen.Store(true)
+		require.Equal(t, callEach(t, c, map[string]string{"/v1/me/sos": "POST"}), served.Load())
+	})
+}
+
 func TestBalancerAvoidsAnUnreadyNode(t *testing.T) {
 	withEachBalancer(t, func(t *testing.T, opt Options) {
 		var served atomic.Int32
