@@ -22,6 +22,7 @@ type image struct {
 	known   bool            // whether it has answered since
 	failure string          // of that answer
 	active  time.Time       // when the last question left, or the last part arrived
+	silent  time.Time       // when the first unanswered question left; zero = there is none
 	crowds  map[geo.Point]*protocol.Crowd
 
 	arriving answerID
@@ -46,6 +47,9 @@ func (c *image) due(now time.Time, tick int64) bool {
 	return c.asked != tick || (!c.known || c.failure != "") && now.Sub(c.active) >= patience
 }
 
+// late reports whether the answer is missing, but has not been for long.
+func (c *image) late() bool { return !c.known && c.active.Sub(c.silent) < lastingSilence }
+
 // expects reports whether m belongs to an answer that the image lacks.
 func (c *image) expects(m *protocol.CrowdShown) bool {
 	if c.known || m.Asked != c.asked {
@@ -69,6 +73,7 @@ func (c *image) take(now time.Time, m *protocol.CrowdShown, side int) {
 		pieces = append(pieces, c.parts[i]...)
 	}
 	c.node, c.life, c.since, c.known, c.failure, c.parts = m.Node, m.Life, m.Tick, true, m.Failure, nil
+	c.silent = time.Time{}
 	if m.Life != 0 && cmp.Or(m.Side, model.FineSide) != side {
 		c.failure, c.crowds, pieces = protocol.CauseSettings, nil, nil
 	}

@@ -16,6 +16,10 @@ import (
 // patience is how long the mirror waits for cells. Then it shows those that have answered.
 const patience = 2 * time.Second
 
+// lastingSilence is from when a cell without an answer is a fault. It is shorter than a viewer's
+// pause before the next request.
+const lastingSilence = 15 * time.Second
+
 // Mirror is the Core that knows the cells for all users of a node.
 type Mirror struct {
 	rules *model.Strangers
@@ -147,6 +151,7 @@ func (s *Mirror) wakeBy(at time.Time, out *actors.Outbox) {
 
 func (s *Mirror) ask(now time.Time, c *image, out *actors.Outbox) {
 	c.asked, c.known, c.active = s.tick, false, now
+	c.silent = cmp.Or(c.silent, now)
 	question := &protocol.ShowCrowd{Cell: c.cell, Pool: new(c.pool), Life: c.life, Since: c.since, Asked: s.tick, Side: s.rules.Side()}
 	if s.rules.Stored { // people may linger in a cell that is not running
 		out.Start(protocol.Cell(c.cell), question)
@@ -203,7 +208,7 @@ func (s *Mirror) answer(v *view, out *actors.Outbox) {
 	case seen.Failure == "":
 		v.made = seen
 	case s.rules.Stored:
-		out.Call(protocol.ListFailure{Cause: seen.Failure, Cell: failed})
+		out.Call(protocol.ListFailure{Cause: seen.Failure, Cell: failed, Late: s.image(failed, v.pool).late()})
 	}
 }
 

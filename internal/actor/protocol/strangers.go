@@ -110,6 +110,7 @@ const (
 type ListFailure struct {
 	Cause string
 	Cell  geo.Cell // that is missing from the list; 0 = none in particular
+	Late  bool     // the cell has been silent only briefly, as in a deploy or a burst of load
 	Err   error
 }
 

@@ -36,6 +36,7 @@ type logKey struct {
 }
 
 // note logs a failure, at most once a minute for each cause, and keeps it for Problem.
+// A late answer is only logged, since it needs no operator and would fire an alert.
 func (s *Service) note(f protocol.ListFailure) {
 	text, attributes := advice[f.Cause], []any{"cause", f.Cause}
 	if s.Members != nil && f.Cell != 0 {
@@ -47,7 +48,9 @@ func (s *Service) note(f protocol.ListFailure) {
 	}
 	all, key, now := &s.failures, logKey{f.Cause, f.Err != nil}, s.now()
 	all.mu.Lock()
-	all.last, all.at = text, now
+	if !f.Late {
+		all.last, all.at = text, now
+	}
 	due := now.Sub(all.logged[key]) >= logEvery
 	if due {
 		all.logged[key] = now
