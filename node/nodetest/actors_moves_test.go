@@ -95,31 +95,45 @@ func TestTheEndOfAPartitionFailsNoRequestForItsLink(t *testing.T) {
 	})
 }
 
+// moveSlowCopy moves a durable actor whose stop hook saves after a delay. It returns how long
+// a request to the new copy takes.
+func (c *threeNodes) moveSlowCopy(key string, delay time.Duration) time.Duration {
+	slow := c.do(func(p *probe, _ time.Time, out *actors.Outbox) {
+		out.Call(actors.Save{State: []byte("early")})
+		out.Reply(out.Asker, nil)
+		p.stopping = func(_ *probe, _ time.Time, out *actors.Outbox) {
+			time.Sleep(delay)
+			out.Call(actors.Save{State: []byte("late")})
+		}
+	})
+	c.Kill(1)
+	c.Kill(2)
+	sleep(20 * time.Second)
+	_, err := c.request(0, durable(key), slow)
+	require.NoError(c.t, err)
+	c.take()
+	c.Start(1)
+	c.Drain(0)
+	sleep(500 * time.Millisecond)
+	began := time.Now()
+	_, err = c.Node(1).Request(c.t.Context(), durable(key), c.do(answer(nil)))
+	require.NoError(c.t, err)
+	took := time.Since(began)
+	sleep(delay + time.Second)
+	return took
+}
+
+func TestASlowLastSaveReachesTheSuccessor(t *testing.T) {
+	onThreeNodes(t, func(t *testing.T, c *threeNodes) {
+		require.Less(t, c.moveSlowCopy("key", 4*time.Second), 4*time.Second)
+		require.Equal(t, []string{"key stopping", "key began late"}, c.take())
+	})
+}
+
 func TestAStuckCopyDelaysItsSuccessorBriefly_AndItsLostSaveIsLogged(t *testing.T) {
 	onThreeNodes(t, func(t *testing.T, c *threeNodes) {
-		stuck := c.do(func(p *probe, _ time.Time, out *actors.Outbox) {
-			out.Call(actors.Save{State: []byte("early")})
-			out.Reply(out.Asker, nil)
-			p.stopping = func(_ *probe, _ time.Time, out *actors.Outbox) {
-				time.Sleep(4 * time.Second)
-				out.Call(actors.Save{State: []byte("late")})
-			}
-		})
-		c.Kill(1)
-		c.Kill(2)
-		sleep(20 * time.Second)
 		const key = "secret-key"
-		_, err := c.request(0, durable(key), stuck)
-		require.NoError(t, err)
-		c.take()
-		c.Start(1)
-		c.Drain(0)
-		sleep(500 * time.Millisecond)
-		began := time.Now()
-		_, err = c.Node(1).Request(t.Context(), durable(key), c.do(answer(nil)))
-		require.NoError(t, err)
-		require.Less(t, time.Since(began), 2*time.Second)
-		sleep(5 * time.Second)
+		require.Less(t, c.moveSlowCopy(key, 7*time.Second), 5*time.Second)
 		require.Equal(t, []string{key + " stopping", key + " began early"}, c.take())
 		require.Regexp(t, `level=WARN msg="the last save of a durable actor has failed.* kind=durable id=\d+ err="another copy`, c.log.String())
 		require.NotContains(t, c.log.String(), key)

@@ -11,8 +11,9 @@ import (
 // last save (P8). It waits with a monitor, which nodes of every release answer: at once if they have
 // no copy or are dead, and otherwise when the copy has ended.
 
-// maxHandover bounds that wait, during which the actor is unavailable.
-const maxHandover = 1500 * time.Millisecond
+// maxHandover bounds that wait, during which the actor is unavailable. It must cover a database that
+// is slow under the load of a deploy, because the last save holds the changes of Steps with SkipSave.
+const maxHandover = 4500 * time.Millisecond
 
 type handoverTimer struct{ actors.Msg }
 
