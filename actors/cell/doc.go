@@ -38,4 +38,5 @@
 //	    during a tick shows nothing that was chosen after the tick began.
 //	C10 Crowds reach no node whose privacy cells have another size.
 //	C11 An answer has only one pool, in parts of bounded size.
+//	C12 A user who is between two homes at a tick is shown if the store lists them.
 package cell

@@ -23,6 +23,7 @@ type State struct {
 
 	people map[presence.UserID]occupant   // who are online
 	online map[string][]protocol.Attendee // people as they were at the tick, by pool
+	moving map[presence.UserID]bool       // who were between two homes at the tick; it is never changed
 	lists  map[string]*list               // of the pools that were asked for at this tick or the previous one
 }
 
@@ -59,6 +60,7 @@ type occupant struct {
 	tick    int64 // of the announcement
 	node    mesh.Node
 	gone    bool
+	moving  bool // gone, but to another home
 	shown   bool // the user is in State.online
 }
 
@@ -127,7 +129,7 @@ func (s *State) onAppear(m *protocol.Appear) {
 // bring them back.
 func (s *State) onDisappear(m *protocol.Disappear) {
 	if p, known := s.people[m.User]; known && p.session <= m.Session {
-		p.gone = true
+		p.gone, p.moving = true, m.Moving
 		s.people[m.User] = p
 	}
 }
@@ -145,8 +147,11 @@ func (s *State) onLinksBroke(m *protocol.LinksBroke) {
 
 // turn begins a tick, which shows what has been announced until now.
 func (s *State) turn(tick int64, out *actors.Outbox) {
-	s.tick, s.online = tick, map[string][]protocol.Attendee{}
+	s.tick, s.online, s.moving = tick, map[string][]protocol.Attendee{}, map[presence.UserID]bool{}
 	for id, p := range s.people {
+		if p.moving {
+			s.moving[id] = true
+		}
 		if p.gone || p.tick < tick-2 {
 			delete(s.people, id)
 			continue
@@ -173,7 +178,7 @@ func (s *State) refresh(pool string, l *list, out *actors.Outbox) {
 		s.show(l, s.crowdsOf(pool, nil), out)
 		return
 	}
-	l.read = &protocol.ReadListed{Cell: s.id, Tick: s.tick, Online: s.missedAnnouncements(), Pool: &pool}
+	l.read = &protocol.ReadListed{Cell: s.id, Tick: s.tick, Online: s.missedAnnouncements(), Moving: s.moving, Pool: &pool}
 	out.Call(l.read)
 }
 

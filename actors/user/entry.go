@@ -187,7 +187,7 @@ func (s *State) lookedAt() presence.Millis { return presence.Millis(s.looked) * 
 // handOver ends the session without a word to friends, and sends clients to
 // wherever the user's home is now.
 func (t *turn) handOver() {
-	t.disappear()
+	t.leaveCell(true)
 	for _, conn := range t.Connections() {
 		protocol.Close(t.out, conn, model.Moved)
 	}

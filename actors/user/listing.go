@@ -85,9 +85,13 @@ func (t *turn) appear() {
 	}
 }
 
-func (t *turn) disappear() {
+func (t *turn) disappear() { t.leaveCell(false) }
+
+// leaveCell withdraws the announcement. If the user is moving to another home, the store decides
+// about the next tick, unless that home announces the user in time.
+func (t *turn) leaveCell(moving bool) {
 	if d := t.meets(); d != nil && d.in != 0 {
-		t.out.Send(protocol.Cell(d.in), &protocol.Disappear{User: t.id, Session: t.session})
+		t.out.Send(protocol.Cell(d.in), &protocol.Disappear{User: t.id, Session: t.session, Moving: moving})
 		d.in = 0
 	}
 }

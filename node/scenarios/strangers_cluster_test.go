@@ -118,3 +118,34 @@ func TestCluster_ACellThatMovesJustBeforeATickListsEverybody(t *testing.T) {
 		require.ElementsMatch(t, []string{"a", "b", "newcomer"}, slices.Collect(maps.Keys(p.names("viewer"))))
 	})
 }
+
+// The cell hears from the old home before the tick, and from the new one after it.
+func TestCluster_AUserWhoChangesHomesAtATickIsListedUnlessHidden(t *testing.T) {
+	for mode, listed := range map[string]string{"exact": "a b mover", "none": "a b"} {
+		t.Run(mode, func(t *testing.T) {
+			onNodes(t, 3, func(t *testing.T, tw *town) {
+				p := newPlaza(tw)
+				rules := p.node.Strangers
+				owner := slices.IndexFunc(p.nodes(), func(n *Node) bool { return n.Others.Cells.Owner(uint64(rules.Cells.At(p.centre))) == 0 })
+				oldHome, newHome := (owner+1)%3, (owner+2)%3
+				for user, home := range map[string]int{"a": owner, "b": owner, "viewer": owner, "mover": oldHome} {
+					p.choose(user, nil)
+					p.reports(p.as(user, home).connect("default"), p.centre, 10)
+				}
+				p.tick()
+				p.lists("viewer", "a b mover")
+
+				now := presence.Millis(p.now.now().UnixMilli())
+				p.later(time.Duration(rules.NextTick(now)-now)*time.Millisecond - time.Second)
+				p.cluster.CutLink(owner, newHome)
+				mover := p.as("mover", newHome).connect("default")
+				require.Equal(t, newHome, p.homeOf("mover"))
+				require.Equal(t, "ok", mover.request(msg{"type": "share", "mode": mode})["type"])
+				p.later(time.Second)
+				p.heal()
+				p.later(time.Duration(rules.Tick/8) * time.Millisecond)
+				require.Equal(t, strings.Fields(listed), slices.Sorted(maps.Keys(p.names("viewer"))))
+			})
+		})
+	}
+}

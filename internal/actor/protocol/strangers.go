@@ -81,8 +81,9 @@ type Attendee struct {
 type ReadListed struct {
 	Cell   geo.Cell
 	Tick   int64
-	Online bool    // include those who do not linger, and were online at the tick
-	Pool   *string // nil = all
+	Online bool                     // include those who do not linger, and were online at the tick
+	Moving map[presence.UserID]bool // include these, even without Online
+	Pool   *string                  // nil = all
 }
 
 // Format omits the cell for every verb.
@@ -122,6 +123,7 @@ type Disappear struct {
 	actors.Msg
 	User    presence.UserID
 	Session model.Session
+	Moving  bool `cbor:",omitempty"` // the session goes on at another node, whose Appear may miss the tick
 }
 
 // LookAround asks who may be shown to a user who looks from a told cell. It starts the mirror.

@@ -95,7 +95,7 @@ func (s *Service) read(ctx context.Context, r *protocol.ReadListed) (*protocol.L
 	}
 	tick := s.rules.TickTime(r.Tick)
 	var online presence.Millis
-	if r.Online { // like a running cell, it tolerates one missed announcement, which a restart can cause
+	if r.Online || len(r.Moving) > 0 { // like a running cell, it tolerates one missed announcement, which a restart can cause
 		online = s.rules.TickTime(r.Tick - 1)
 	}
 	var rows []store.Listed
@@ -110,6 +110,9 @@ func (s *Service) read(ctx context.Context, r *protocol.ReadListed) (*protocol.L
 	}
 	listed := &protocol.Listed{People: make([]protocol.Attendee, 0, len(rows))}
 	for _, p := range rows {
+		if wanted := p.Linger || r.Online || r.Moving[p.User]; !wanted {
+			continue
+		}
 		if s.rules.Snap(p.At) != p.At { // it was stored with another cell_m
 			continue
 		}
