@@ -14,7 +14,7 @@ import (
 const wideWave = wideNodes / 4
 
 // inPlacePeak is what docs/cluster.md asks a node to have room for, as a multiple of the mean.
-const inPlacePeak = 1.7
+const inPlacePeak = 1.8
 
 // A replacement replaces the nodes of one wave. It returns the users of the fullest node when
 // the old nodes have just exited, as a multiple of the mean of the complete cluster.
