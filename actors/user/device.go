@@ -147,7 +147,7 @@ func (t *turn) signOff() {
 	told := &protocol.Told{Kind: protocol.SignedOff}
 	t.address(told, met)
 	for i := range t.everyone() {
-		t.out.Send(t.active[i].address(), told)
+		t.sendToHomes(&t.active[i], told)
 	}
 	t.out.Stop()
 }

@@ -140,7 +140,7 @@ func (t *turn) onSuperseded(m *protocol.Superseded) {
 	t.said++
 	displaced := &protocol.Displaced{From: t.id, Version: model.Version(t.session) + model.Version(t.said)}
 	for i := range t.everyone() {
-		t.out.Send(t.active[i].address(), displaced)
+		t.sendToHomes(&t.active[i], displaced)
 	}
 	t.closeReplaced()
 	t.handOver()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/mesh"
 	"github.com/kith-nearby/kith/internal/model"
@@ -33,6 +34,9 @@ type greeting struct {
 
 	deadline  presence.Millis // when the friend's position is withdrawn; 0 = there is none
 	afterLoss bool            // a link has lost messages, so the deadline alone decides
+
+	otherHome mesh.Node // where the friend was greeted besides friend.node…
+	twoHomes  bool      // …if this is set
 }
 
 func (s *greetState) greetingOf(id presence.UserID) (int, bool) {
@@ -62,13 +66,43 @@ func (t *turn) greet(f *friend) {
 // greetAt also greets f at the home that the directory names, if f last spoke from another.
 // The directory may be the outdated one, so only f's answer changes f.node.
 func (t *turn) greetAt(f *friend, online homes) {
-	if home, found := online.of(f.id()); found && home != f.node {
-		spokeFrom := f.node
-		f.node = home
-		t.owe(f, asked|asking)
-		f.node = spokeFrom
+	home, found := online.of(f.id())
+	if !found || home == f.node {
+		t.greet(f)
+		return
 	}
+	if g := t.pendingGreeting(f.id()); g != nil {
+		g.twoHomes = false // or each of the two greetings would go there too
+	}
+	spokeFrom := f.node
+	f.node = home
+	t.owe(f, asked|asking)
+	f.node = spokeFrom
 	t.greet(f)
+	if g := t.pendingGreeting(f.id()); g != nil {
+		g.otherHome, g.twoHomes = home, true
+	}
+}
+
+// sendToHomes sends m to each home at which f may have heard from us. Otherwise a position
+// could stay in f's view after a hide, or after the end of the session.
+func (t *turn) sendToHomes(f *friend, m actors.Message) {
+	to := f.address()
+	t.out.Send(to, m)
+	g := t.pendingGreeting(f.id())
+	if elsewhere := g != nil && g.twoHomes && g.otherHome != to.Node; elsewhere {
+		to.Node = g.otherHome
+		t.out.Send(to, m)
+	}
+}
+
+// forgetHomes stops sendToHomes from sending to dead nodes.
+func (s *greetState) forgetHomes(dead mesh.Nodes) {
+	for i := range s.unanswered {
+		if g := &s.unanswered[i]; dead.Has(g.otherHome) {
+			g.twoHomes = false
+		}
+	}
 }
 
 // expect notes that f owes an answer. Without a location cache, only the first view waits for it.

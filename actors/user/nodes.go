@@ -59,6 +59,7 @@ func (t *turn) onNodesDied(m *protocol.NodesDied) {
 		return
 	}
 	t.withdrawRooms(m.Nodes)
+	x.forgetHomes(m.Nodes)
 	x.waiting = slices.DeleteFunc(x.waiting, func(w waiting) bool { return w.told != nil && gone(w.told.From, w.told.Node) })
 	if m.Also == nil { // otherwise the message recurs
 		x.endBackoff()

@@ -234,7 +234,7 @@ func (t *turn) post(f *friend, told *protocol.Told) {
 	if row := rowOf(t.rows, f.id()); row != nil {
 		m = &protocol.Hello{Told: told, Share: row.Theirs, Rev: row.Rev, AsOf: t.rows.AsOf}
 	}
-	t.out.Send(f.address(), m)
+	t.sendToHomes(f, m)
 }
 
 // address fills in what every Told says.
