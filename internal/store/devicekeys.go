@@ -36,7 +36,7 @@ const MaxDrops = 64
 
 // Revocations lets a node find out which of the keys in use were revoked.
 type Revocations interface {
-	// RevokedKeys returns those of keys that are not stored.
+	// RevokedKeys returns those of keys that are not stored, in any order.
 	RevokedKeys(ctx context.Context, keys []Secret) ([]Secret, error)
 }
 

@@ -54,7 +54,9 @@ func testLockouts(t *testing.T, s *fixture, db store.Database) {
 	want.Access = model.Access{NotBefore: now + 1000, Lockouts: 3}
 	returns(t, want)(s.disconnect(t, u.ID)) // from a node whose clock is behind
 	require.Contains(t, log.next(), store.Change{Lockout: &want})
-	returns(t, []store.Secret{key, browser})(db.RevokedKeys(ctx, []store.Secret{key, browser}))
+	gone, err := db.RevokedKeys(ctx, []store.Secret{key, browser})
+	require.NoError(t, err)
+	require.ElementsMatch(t, []store.Secret{key, browser}, gone)
 	_, err = db.SignIn(ctx, invite, now)
 	require.ErrorIs(t, err, store.ErrNotFound)
 	require.False(t, restored())
