@@ -15,7 +15,7 @@ seeded=(
 	"KITH_WORLDS=8 $run ./node/scenarios -run '^TestIndirectLeaksOnThreeNodes'"
 	"KITH_WORLDS=8 $run ./node/scenarios -run '^TestForbiddenPositionsOnThreeNodes'"
 	"KITH_WORLDS=4 $run ./node/scenarios -run '^TestDaysOnThreeNodes'"
-	"KITH_WORLDS=500 $run ./actors/actorstest -run '^TestC4_'"
+	"KITH_WORLDS=500 $run ./internal/testkit/worldtest -run '^TestC4_'"
 	"KITH_WORLDS=1000 $run ./internal/testkit/stage -run '^TestHistories'"
 	"KITH_CLUSTERS=1 $run ./node/scenarios -run '^TestCluster_PeopleSeeEachOtherWhileNodesDie'"
 	"KITH_WORLDS=5 $run ./sdk/scenarios -run '^TestScenarios//^seed_'"
@@ -23,7 +23,7 @@ seeded=(
 	"KITH_DUMPS=10 $run ./internal/store/postgres -run '^TestG(1_Raced|2_Raced|9_)'"
 	"KITH_SOAK=1 $run ./internal/store/sqlite -run '^TestContract' -rapid.checks 100"
 	"$run ./actors/host -rapid.checks 200"
-	"$run ./geo ./presence -rapid.checks 20000"
+	"$run ./geo -rapid.checks 20000"
 )
 long=(
 	"KITH_SOAK=1 $run -parallel 4 ./node ./node/scenarios"
