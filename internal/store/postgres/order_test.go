@@ -80,6 +80,7 @@ type racedChoice struct {
 	query   string
 	want    int
 	refused error
+	keyed   bool // a cancel overtakes an SOS only if both are from one client, which numbers them
 }
 
 func randomChoice(random *rand.Rand, a, b presence.UserID) racedChoice {
@@ -93,7 +94,7 @@ func randomChoice(random *rand.Rand, a, b presence.UserID) racedChoice {
 		{query: fmt.Sprintf(share+"friendship%s AND friend = %d", of, b), want: int(mode)*2 + on, run: func(ctx context.Context, db *DB) error {
 			return errOf(db.SetShare(ctx, a, b, mode, until, new(presence.Exact)))
 		}},
-		{query: "SELECT count(*) FROM sos" + of, want: on, run: func(ctx context.Context, db *DB) error {
+		{query: "SELECT count(*) FROM sos" + of, want: on, keyed: true, run: func(ctx context.Context, db *DB) error {
 			return errOf(db.SetSOS(ctx, &model.Observation{User: a, On: on == 1}, store.AlertRules{Now: now}))
 		}},
 		{query: "SELECT count(*) FROM meeting" + of + " AND until <> 0", want: on, run: func(ctx context.Context, db *DB) error {
@@ -123,7 +124,7 @@ func TestG1_RacedChoicesTakeEffectInTheOrderOfAcceptance(t *testing.T) {
 		_, _, err := db.Join(ctx, "r", u, nil, now)
 		require.NoError(t, err)
 	}
-	for range 5 {
+	for round := range 5 {
 		holder := holdUser(t, address, db, users[random.IntN(3)])
 		choices, results := make([]racedChoice, 40), make([]error, 40)
 		var running sync.WaitGroup
@@ -131,6 +132,9 @@ func TestG1_RacedChoicesTakeEffectInTheOrderOfAcceptance(t *testing.T) {
 			who := random.Perm(3)
 			choices[i] = randomChoice(random, users[who[0]], users[who[1]])
 			command, node, delay := accepted(ctx, 0), handles[random.IntN(2)], time.Duration(random.IntN(80))*time.Millisecond
+			if choices[i].keyed {
+				command = fence.WithChoice(command, fence.Choice{Read: time.Now(), Key: fmt.Sprint("phone#", round*len(choices)+i)})
+			}
 			running.Go(func() {
 				<-time.After(delay)
 				results[i] = choices[i].run(command, node)
