@@ -222,6 +222,29 @@ func TestAllowed_SaysWhetherThePositionArrives(t *testing.T) {
 	})
 }
 
+func TestAllowed_AnAreaFromAnEarlierAreaShareReturnsAfterAShortHide(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start().befriend("ann", "bob")
+		ann := tw.watchAllowed("ann", "phone")
+		tw.user("bob").at(50)
+		share := func(choice msg) {
+			ann.share(choice)
+			tw.wait(3 * time.Second)
+		}
+		share(msg{"mode": "area"})
+		ann.at(0)
+		tw.wait(areaTick + time.Minute)
+		share(msg{"user": "bob", "mode": "area"})
+		share(msg{"mode": "exact"})
+		ann.at(10)
+		tw.wait(3 * time.Second)
+		share(msg{"mode": "none"})
+		share(msg{"mode": "exact"})
+		require.Equal(t, "current", ann.state())
+		require.Equal(t, "area", tw.as("bob", anyNode).near()["ann"].Precision)
+	})
+}
+
 func TestAllowed_SplitsManyExceptions(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		tw.start()
