@@ -34,11 +34,11 @@ func (t *turn) positionFacts(to *device) *model.PositionFacts {
 		return &model.PositionFacts{}
 	}
 	p := &model.PositionFacts{
-		StaleAt:   model.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts()),
-		Late:      t.marked(late),
-		RoomsOnly: !t.located,
-		AreaStale: t.areaStale(),
-		Limits:    t.ownLimits(),
+		StaleAt:     model.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts()),
+		Late:        t.marked(late),
+		RoomsOnly:   !t.located,
+		AreaStaleAt: t.areaEnds(),
+		Limits:      t.ownLimits(),
 	}
 	if d := t.set.Leader(); d != nil {
 		p.Device, p.Here = d.ID, d == to
@@ -46,16 +46,18 @@ func (t *turn) positionFacts(to *device) *model.PositionFacts {
 	return p
 }
 
-// areaStale reports whether `area` friends wait for the next tick.
-func (t *turn) areaStale() bool {
+// areaEnds returns from when `area` friends wait for the next tick, or 0.
+func (t *turn) areaEnds() presence.Millis {
 	switch a := t.area; {
 	case a == nil:
-		return false
+		return 0
 	// The first area is made when such a friend is online, which the answer must not reveal.
 	case a.beganStale:
-		return true
+		return t.now
+	case a.shown == nil:
+		return 0
 	default:
-		return a.shown != nil && t.now >= t.areaStaleAt(a.heard, a.shown.Lasts)
+		return t.areaStaleAt(a.heard, a.shown.Lasts)
 	}
 }
 

@@ -59,7 +59,8 @@ type PositionFacts struct {
 
 	Late      bool // it was stale on arrival
 	RoomsOnly bool // it is too inaccurate for friends
-	AreaStale bool // friends with `area` get nothing until the next tick
+	// AreaStaleAt is from when friends with `area` get nothing until the next tick; 0 = never.
+	AreaStaleAt presence.Millis
 	// Limits are the user's own restrictions that have ended, and still apply to the position with their Mode.
 	Limits []Lift
 }

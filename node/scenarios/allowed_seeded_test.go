@@ -35,7 +35,11 @@ var allowedFriends = []string{"bob", "cat", "dan"}
 func TestAllowedWorlds(t *testing.T) {
 	t.Parallel()
 	for nodes, usual := range map[int]int{1: 3, 3: 1} {
-		for _, seed := range seedsOf(t, usual) {
+		seeds := seedsOf(t, usual)
+		if nodes == 1 && !seedsChosen() {
+			seeds = append(seeds, 602834343) // the area becomes stale beside a fresh position
+		}
+		for _, seed := range seeds {
 			t.Run(fmt.Sprintf("%d nodes, seed %d", nodes, seed), func(t *testing.T) {
 				onNodes(t, nodes, func(t *testing.T, tw *town) {
 					w := &allowedWorld{town: tw, rng: rand.New(rand.NewPCG(uint64(seed), uint64(nodes))), shares: map[string]model.Share{}}

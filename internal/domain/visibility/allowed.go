@@ -102,23 +102,24 @@ func (a *Audience) Status(p *model.PositionFacts, held bool, now presence.Millis
 		status.State = model.NoPosition
 	case now >= p.StaleAt:
 		status.State = model.StalePosition
-	case a.lacks(p, held):
+	case a.lacks(p, held, now):
 		status.State = model.WithheldPosition
 	}
 	return status
 }
 
 // lacks reports whether somebody gets less of a fresh position than they are allowed.
-func (a *Audience) lacks(p *model.PositionFacts, held bool) bool {
+func (a *Audience) lacks(p *model.PositionFacts, held bool, now presence.Millis) bool {
 	// No friend gets more than those without an exception.
 	anyFriend := a.Friends.Mode != presence.None
+	areaStale := p.AreaStaleAt != 0 && now >= p.AreaStaleAt
 	switch {
 	case !anyFriend && !a.anyRoom:
 		return false
 	// Who gets a late position depends on when others accepted their friendships, so it always counts.
 	case held, p.Late:
 		return true
-	case p.RoomsOnly && anyFriend, p.AreaStale && a.someArea:
+	case p.RoomsOnly && anyFriend, areaStale && a.someArea:
 		return true
 	}
 	return slices.ContainsFunc(p.Limits, a.limitedBy)

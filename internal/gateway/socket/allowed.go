@@ -142,11 +142,13 @@ func (w *ruleWatch) audienceAt(now presence.Millis) *visibility.Audience {
 	return audience
 }
 
-// awaitChange asks the actor again when a rule ends or the position becomes stale.
+// awaitChange asks the actor again when a rule ends or the position or its area becomes stale.
 func (w *ruleWatch) awaitChange(now presence.Millis) {
 	next := w.newest.audience.Next
-	if stale := w.position.StaleAt; stale > now && (next == 0 || stale < next) {
-		next = stale
+	for _, stale := range [...]presence.Millis{w.position.StaleAt, w.position.AreaStaleAt} {
+		if sooner := stale > now && (next == 0 || stale < next); sooner {
+			next = stale
+		}
 	}
 	if next == 0 {
 		return // an earlier timer only repeats the question
