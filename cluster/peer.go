@@ -22,7 +22,7 @@ type peer struct {
 	ctx        context.Context
 	cancel     context.CancelFunc
 	session    uint64
-	newcomer   bool        // the node became a member with this peer
+	newcomer   bool        // nothing for the node was dropped since it became a member
 	deadline   *time.Timer // runs while there is no stream; see giveUp
 
 	turn sync.Mutex // one stream at a time; held while it lasts

@@ -35,7 +35,8 @@ type Streams struct {
 	self   registry.Life
 	peers  map[mesh.Node]*peer     // at most MaxOthers
 	silent map[mesh.Node]time.Time // since when, of the nodes without a stream; at most MaxOthers
-	known  mesh.Nodes              // the members of the previous view
+	known  mesh.Nodes              // the members of the latest view
+	used   mesh.Nodes              // those of them that have had a peer, or lost a batch for lack of one
 }
 
 // OpenStreams listens. There is a stream to nobody before Follow.
@@ -106,11 +107,14 @@ func (s *Streams) Follow(v *View) {
 	if s.ended {
 		return
 	}
-	known := s.known
-	s.known = mesh.Nodes{}
+	used := s.used
+	s.known, s.used = mesh.Nodes{}, mesh.Nodes{}
 	for i := range v.Others {
 		if m := &v.Others[i]; m.Here() {
 			s.known.Add(m.Node)
+			if used.Has(m.Node) {
+				s.used.Add(m.Node)
+			}
 		}
 	}
 	continuing := map[mesh.Node]process{}
@@ -135,7 +139,8 @@ func (s *Streams) Follow(v *View) {
 			continue
 		}
 		p := newPeer(s, m)
-		p.newcomer = !known.Has(m.Node)
+		p.newcomer = !s.used.Has(m.Node)
+		s.used.Add(m.Node)
 		if p.process = continuing[m.Node]; p.process.ctx == nil {
 			p.process.ctx, p.process.cancel = context.WithCancel(s.port.ctx)
 		}
@@ -156,6 +161,16 @@ func (s *Streams) over() bool {
 func (s *Streams) peer(n mesh.Node) *peer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return s.peers[n]
+}
+
+// carrier is peer for a caller that drops a batch if there is none.
+func (s *Streams) carrier(n mesh.Node) *peer {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.known.Has(n) {
+		s.used.Add(n)
+	}
 	return s.peers[n]
 }
 
@@ -189,7 +204,7 @@ func (s *Streams) Send(to mesh.Node, batch []byte) error {
 	if len(batch) > MaxBatch {
 		return ErrSize
 	}
-	p := s.peer(to)
+	p := s.carrier(to)
 	if p == nil {
 		return ErrGone
 	}
@@ -213,7 +228,7 @@ func (s *Streams) Flush(to mesh.Node) {
 
 // Lost says that something meant for that node was dropped before it came here. Both nodes are told to resync.
 func (s *Streams) Lost(to mesh.Node) {
-	if p := s.peer(to); p != nil {
+	if p := s.carrier(to); p != nil {
 		p.mu.Lock()
 		p.count.Out()
 		p.mu.Unlock()

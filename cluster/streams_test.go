@@ -107,6 +107,29 @@ func TestL13_only_a_stream_to_a_new_member_is_a_first_one(t *testing.T) {
 	require.EqualValues(t, 1, eb.firsts.Load())
 }
 
+// A starting node sees the members before it has registered, and so before it can have streams.
+func TestL13_a_member_that_was_known_without_a_stream_is_new_unless_a_batch_was_dropped(t *testing.T) {
+	for name, drop := range map[string]func(*Streams){
+		"nothing": nil,
+		"Send":    func(a *Streams) { _ = a.Send(1, nil) },
+		"Lost":    func(a *Streams) { a.Lost(1) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			var ea meetingEar
+			a, b := open(t, secret, &ea), open(t, secret, new(ear))
+			other := member("b", 1)
+			other.State, other.Link, other.Node = registry.Alive, b.Address(), 1
+			a.Follow(&View{Others: []Member{other}})
+			if drop != nil {
+				drop(a)
+			}
+			meet(a, b, 1)
+			soon(t, "they meet", func() bool { return ea.firsts.Load() == 1 || ea.synced(1)() })
+			require.Equal(t, drop != nil, ea.synced(1)(), "a loss is reported")
+		})
+	}
+}
+
 func TestL1_batches_arrive_in_order_both_ways(t *testing.T) {
 	var ea, eb ear
 	a, b := open(t, secret, &ea), open(t, secret, &eb)
