@@ -3,7 +3,6 @@ package scenarios
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"sync"
 	"testing"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/presence"
@@ -44,11 +42,11 @@ func TestSoakOnly_Waves(t *testing.T) {
 	})
 }
 
-// inPlacePeak is what docs/cluster.md asks a node to have room for, as a multiple of the mean.
+// inPlacePeak is a multiple of the mean. docs/cluster.md asks for a little more room, which real nodes need.
 const inPlacePeak = 1.7
 
-// slowestMove is what docs/cluster.md promises. A request is repeated every 250 ms until the asker and the
-// new owner agree, and gossip takes up to 2 s to tell forty nodes of ten drains.
+// slowestMove excludes the last save, which takes no virtual time. A request is repeated every 250 ms until
+// the asker and the new owner agree, and gossip takes up to 2 s to tell forty nodes of ten drains.
 const slowestMove = 3 * time.Second
 
 type waves struct {
@@ -65,8 +63,7 @@ func (w *waves) deploy(how string, width int, replace func(old []int) (fullest f
 		for old := range slices.Chunk(w.cluster.Running(), width) {
 			peak = max(peak, replace(old))
 			w.cluster.Await()
-			health := decodeAs[ports.Health](w.t, w.admin(w.started-1).ok(http.MethodGet, "/v1/health", nil))
-			assert.Equal(w.t, ports.Healthy, health.State, health.Summary)
+			assert.Empty(w.t, w.health(w.started-1).Problems)
 		}
 		took = time.Since(began)
 	})
