@@ -38,13 +38,13 @@ func RequireCached(ctx context.Context, out io.Writer, name string) error {
 	if err := p.putInPath(); err != nil {
 		return err
 	}
-	if goCommand, err := exec.LookPath("go"); err == nil && p.Go != "" && Find(name) == "" {
+	if goCommand, err := exec.LookPath("go"); err == nil && p.Go != "" && !p.usable() {
 		fmt.Fprintf(out, "installing %s, into %s\n", p.Go, p.goBin())
 		if err := Retried(ctx, out, "", "env", "GOBIN="+p.goBin(), goCommand, "install", p.Go); err != nil {
 			fmt.Fprintln(out, "go install:", err)
 		}
 	}
-	if _, err := exec.LookPath("micromamba"); err == nil && p.Conda != nil && Find(name) == "" {
+	if _, err := exec.LookPath("micromamba"); err == nil && p.Conda != nil && !p.usable() {
 		fmt.Fprintf(out, "installing conda-forge's %s, into %s\n", strings.Join(p.Conda, " "), condaPrefix(name))
 		args := append([]string{"create", "-y", "-p", condaPrefix(name), "--override-channels", "-c", "conda-forge"}, p.Conda...)
 		if err := Retried(ctx, out, "", "micromamba", args...); err != nil {

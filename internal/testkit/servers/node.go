@@ -29,7 +29,7 @@ func (p Program) putInPath() error {
 	defer pathChange.Unlock()
 	bin := filepath.Join(condaPrefix(p.Name), "bin")
 	_, err := os.Stat(filepath.Join(bin, p.Name))
-	if installed := err == nil; !installed || Find(p.Name) != "" {
+	if installed := err == nil; !installed || p.usable() {
 		return nil
 	}
 	// bin also has the programs of Node.js's dependencies, such as openssl, which must not hide the system's.

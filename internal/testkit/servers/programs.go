@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 )
 
@@ -86,10 +87,20 @@ func program(name string) Program {
 	return Program{Name: name}
 }
 
-// Find returns the path of a program, or "" if it is missing or too old. Tests use Need.
+// Find returns the path of a program, or "" if it is missing or too old. Tests call Need first.
+// In the tier of make test it panics, also if the program is installed: that tier needs only Go.
 func Find(name string) string {
+	if testing.Testing() && testing.Short() {
+		panic(fmt.Sprintf("a test of make test uses %s; call servers.Need first, which moves it to make test-integration", name))
+	}
 	path, _, _ := program(name).Locate()
 	return path
+}
+
+// usable reports whether the program is installed and new enough.
+func (p Program) usable() bool {
+	_, _, err := p.Locate()
+	return err == nil
 }
 
 // Locate returns the first usable copy of the program. version is "" if any will do.

@@ -57,3 +57,13 @@ func TestNeed_ChecksTheVersion(t *testing.T) {
 		require.ErrorContains(t, err, problem)
 	}
 }
+
+func TestFind_RefusesInTheFirstTier(t *testing.T) {
+	if !testing.Short() {
+		require.NotEmpty(t, Find("sh"))
+		return
+	}
+	for _, name := range []string{"sh", "postgres", "chromium"} {
+		require.Panics(t, func() { Find(name) }, name)
+	}
+}
