@@ -1341,8 +1341,8 @@ components:
       type: object
       required: [radius_m, exit_radius_m, fix_s, stale_s, ping_s, max_frame_bytes]
       properties:
-        radius_m: {type: number, description: A friend within it enters the view}
-        exit_radius_m: {type: number, description: A friend beyond it leaves the view}
+        radius_m: {type: number, description: A friend who is clearly within it enters the view}
+        exit_radius_m: {type: number, description: 'A friend beyond it leaves the view. With an approximate location, a friend can stay up to 2 km beyond radius_m'}
         fix_s: {type: number, description: Seconds between fixes}
         stale_s: {type: number, description: Seconds without a report after which a friend disappears}
         ping_s: {type: number, description: Seconds of silence before a ping}

@@ -37,7 +37,7 @@ func (p *Position) Copy() *Position {
 	}
 }
 
-// Coarse reports whether p is too inaccurate to decide who is near.
+// Coarse reports whether p is less accurate than CoarseAccuracy, like a phone's approximate location.
 func (p *Position) Coarse() bool { return p.Accuracy > CoarseAccuracy }
 
 // AsArea returns p reduced to its cell of AreaGrid. Only a coarse accuracy is kept, rounded
@@ -112,8 +112,8 @@ type Millis int64
 // Micros is a unix time in microseconds.
 type Micros int64
 
-// CoarseAccuracy is the accuracy in metres beyond which a fix moves nobody in
-// or out of a view.
+// CoarseAccuracy is the accuracy in metres beyond which a fix is uncertain: it moves
+// somebody into or out of a view only if the distance is clear despite that.
 const CoarseAccuracy = 1000
 
 // Unset is what a float field of a Position holds when the device did not send it.

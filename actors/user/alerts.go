@@ -135,10 +135,18 @@ func (a *alerts) nearWatch(id presence.UserID) *model.NearWatch {
 	return &a.Near[i]
 }
 
-// trusted reports whether the position may cause alerts. A restored one may be a jump whose
+// trusted reports whether the position may decide a place. A restored one may be a jump whose
 // record was lost, and the first of a session may yet yield to the stored leading device.
 func (t *turn) trusted() bool {
-	return t.ready && t.precise() && !t.marked(restored|late) && !t.jumping() && t.fresh()
+	return t.ready && t.hasPrecise() && !t.marked(restored|late) && !t.jumping() && t.fresh()
+}
+
+// decidesNear is trusted for alerts about distance, which a coarse position decides too.
+func (t *turn) decidesNear() bool {
+	if t.position == nil || !t.position.Coarse() {
+		return t.trusted()
+	}
+	return t.ready && !t.marked(restored|late) && !t.unconfirmed() && t.fresh()
 }
 
 // fresh reports whether friends are shown the position as live.
@@ -204,16 +212,19 @@ func (t *turn) checkBattery(a *alerts) {
 // checkNear changes w only by distance, so that a friend who reconnects nearby causes no alert.
 // Nor does a change of the user's radius, which lasts only while a map is open.
 func (t *turn) checkNear(w *model.NearWatch) {
-	if !t.trusted() {
+	if !t.decidesNear() {
 		return
 	}
 	isNear, radius := w.Near, min(t.radius, t.cfg.Radius)
 	if i, ok := t.activePlace(w.Friend); !ok {
 		_, far := t.dormantPlace(w.Friend)
 		isNear = isNear && !far
-	} else if f := &t.active[i]; f.has(knows) && !f.has(jumped|hides) && !f.vague() {
-		distance := float32(t.to(f))
-		isNear = f.has(near) && distance <= radius || isNear && distance <= model.ExitRadius(t.cfg.Radius)
+	} else if f := &t.active[i]; f.has(knows) && !f.has(jumped|hides) {
+		if isNear {
+			isNear = !t.clearlyBeyond(t.cfg.Radius, f.slot.shown, t.to(f))
+		} else {
+			isNear = f.has(near) && t.clearlyWithin(radius, f.slot.shown, t.to(f))
+		}
 	}
 	if isNear != w.Near {
 		w.Near = isNear

@@ -17,7 +17,8 @@ func (s *State) current() bool {
 
 // carried returns what spares the next home all reads, or nil.
 func (t *turn) carried() *protocol.Carried {
-	if !t.current() || t.vague {
+	// A home of release 0.12 cannot continue from coarse fixes alone.
+	if !t.current() || t.onlyCoarse() {
 		return nil
 	}
 	c := &protocol.Carried{

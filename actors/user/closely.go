@@ -41,6 +41,8 @@ type FriendState struct {
 	Mine     presence.Mode   // how the user shares with them
 	Heard    presence.Millis // when they last reported; 0 = not known, which it is of those in range only
 	Distance string          // in powers of ten, and of those who are far only
+
+	Uncertain bool // their position is within the radius, but not clearly
 }
 
 func (t *turn) deviceStates() []DeviceState {
@@ -59,6 +61,9 @@ func (t *turn) friendStates() []FriendState {
 		s := FriendState{User: f.id(), Standing: t.standing(f), Mine: t.modeTo(f)}
 		if slot := &f.slot; slot.shown != nil && s.Standing != StandsHidden {
 			s.Heard = slot.heard
+		}
+		if s.Standing == StandsInRange && t.to(f) <= float64(t.radius) {
+			s.Uncertain = !t.clearlyWithin(t.radius, f.slot.shown, t.to(f))
 		}
 		if s.Standing == StandsFar {
 			s.Distance = vague(geo.Distance(t.at, f.at))

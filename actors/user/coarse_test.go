@@ -19,7 +19,7 @@ func (tw *farTown) restart(name presence.PublicID) {
 	tw.connect(name, "phone")
 }
 
-func TestU23_CoarsePhonesAreInTheFarList(t *testing.T) {
+func TestU19_CoarsePhonesAreInOneOfTheLists(t *testing.T) {
 	for _, acc := range []float32{1001, 2500, 149_000} {
 		for _, apart := range []float64{300, 325_000} {
 			for _, coarse := range [][]presence.PublicID{{"ann"}, {"bob"}, {"ann", "bob"}} {
@@ -35,16 +35,19 @@ func TestU23_CoarsePhonesAreInTheFarList(t *testing.T) {
 						tw.fix("bob", at["bob"])
 					}
 					tw.look(true)
-					require.Contains(t, tw.screen.view, presence.PublicID("bob"))
-					pin := tw.screen.view["bob"]
+					near, clearlyNear := tw.inspect("ann").Near, apart == 300 && acc <= 2500
+					pin, far := tw.screen.view["bob"]
+					require.Equal(t, !clearlyNear, far)
+					require.Equal(t, clearlyNear, len(near) == 1)
+					if clearlyNear {
+						pin = near[0]
+					}
 					require.Equal(t, at["bob"], pin.Position.At)
 					require.InDelta(t, apart, pin.Distance, 1)
 					if bobIsCoarse {
 						require.Equal(t, acc, pin.Position.Accuracy)
 						require.GreaterOrEqual(t, model.FarError(&pin), float64(acc))
 					}
-					tw.told("ann")
-					tw.told("bob")
 
 					for _, name := range coarse {
 						tw.fix(name, at[name], accuracy(10))
@@ -58,7 +61,7 @@ func TestU23_CoarsePhonesAreInTheFarList(t *testing.T) {
 	}
 }
 
-func TestU23_APhoneThatTurnsCoarse(t *testing.T) {
+func TestU19_APhoneThatTurnsCoarse(t *testing.T) {
 	tw := newFarTown(t)
 	tw.look(true)
 	there := geo.Offset(tw.home, 20_000, 0)
@@ -71,7 +74,7 @@ func TestU23_APhoneThatTurnsCoarse(t *testing.T) {
 	require.InDelta(t, 100_000, tw.screen.view["bob"].Distance, 1)
 }
 
-func TestU23_AnAreaOfACoarseFix(t *testing.T) {
+func TestU4_AnAreaOfACoarseFix(t *testing.T) {
 	for name, onlyCoarse := range map[string]bool{"only coarse": true, "turns coarse": false} {
 		t.Run(name, func(t *testing.T) {
 			tw := newFarTown(t)
@@ -79,7 +82,7 @@ func TestU23_AnAreaOfACoarseFix(t *testing.T) {
 			if onlyCoarse {
 				tw.restart("bob")
 			}
-			there := geo.Offset(tw.home, 2000, 0)
+			there := geo.Offset(tw.home, 7000, 0) // not clearly near
 			tw.fix("bob", there, accuracy(2345))
 			tw.look(true)
 			tw.wait(6 * time.Minute)
@@ -95,7 +98,7 @@ func TestU23_AnAreaOfACoarseFix(t *testing.T) {
 }
 
 // An SOS and a last known position ignore an older cell, and would stay at the stray one.
-func TestU23_TheTimeOfAnAreaDoesNotGoBackAfterAStrayCoarseFix(t *testing.T) {
+func TestU4_TheTimeOfAnAreaDoesNotGoBackAfterAStrayCoarseFix(t *testing.T) {
 	tw := newFarTown(t)
 	tw.share("bob", "ann", presence.Area, 0)
 	tw.look(true)

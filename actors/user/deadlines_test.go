@@ -40,7 +40,7 @@ var neverDue = map[string]string{
 		extra.alerts.SOSRequested extra.alerts.sos.newest extra.alerts.sos.waiting extra.alerts.sos.lifted
 		extra.alerts.unordered.* extra.alerts.resuming.since extra.alerts.resuming.last
 		extra.lifts.past.At extra.lifts.spared.At extra.lifts.newcomers.by extra.lifts.held.TS
-		extra.lifts.lastLate extra.lifts.precise extra.lifts.plausible`,
+		extra.lifts.lastLate extra.lifts.precise.taken extra.lifts.plausible`,
 	"It is a duration.":    "extra.alerts.Fences.Wait extra.alerts.resuming.wait",
 	"It is for the store.": "last.shared.stale extra.alerts.Fences.SavedDue",
 	"It is compared with the time when it matters.": `extra.rooms.askAt extra.far.last.late extra.subscribers.list.until

@@ -17,15 +17,16 @@
 //
 //	U1  A friend is in the view iff both share as Mutual asks, or the friend did
 //	    within Grace, both have a position, the friend's last report holds (model.StateAt: for StaleAfter,
-//	    or longer if their device reports seldom), and the distance is at
-//	    most the viewer's radius, or at most its exit radius if the friend was in
-//	    the view already.
+//	    or longer if their device reports seldom), and the friend is
+//	    clearly within the viewer's radius, or was in the view already and is not
+//	    clearly beyond it (near.go).
 //	U2  Every change of the view is pushed to every connection, in order; a full
 //	    view replaces what was there. `entered` stands on transitions only.
 //	U3  Always: no Told with a position goes to somebody with whom the user does
 //	    not share, and none before the store said who the friends are.
 //	U4  Always: to a friend with `area`, every position told is a centre of
-//	    presence.AreaGrid, without speed, heading and accuracy. What such a friend's
+//	    presence.AreaGrid, without speed and heading. It states an accuracy only if that is
+//	    coarse, in whole kilometres. What such a friend's
 //	    clients are shown is a function of the told cell and of what the user
 //	    reported until the last tick (presence.AreaTick): no report has an effect of
 //	    its own. Who rests is told in one cell, the same each time that they come
@@ -38,13 +39,13 @@
 //	    A clock that was ahead and is set right makes no fix look old. A device
 //	    that says that it rests keeps the user present where they are; where that
 //	    is not known, they are where the device says, however long it has known.
-//	U7  A fix less accurate than presence.CoarseAccuracy is shown to those who
-//	    are near, and moves nobody into or out of a view. A rough fix that agrees
-//	    with a recent good one is deferred, and only keeps the user present.
+//	U7  The position that is shown decides who is near, with its accuracy if that is coarse.
+//	    No accuracy keeps a friend more than maxExtension beyond the radius. A rough fix that
+//	    agrees with a recent good one is deferred, and only keeps the user present.
 //	U8  A fix that would need more than MaxSpeed counts only when the next one
 //	    agrees with it (a rough one does not by repeating it), or when JumpHold passes
 //	    without one that disagrees. In the second case it is unconfirmed, and no change
-//	    of distance is published.
+//	    of distance is published. A coarse one is unconfirmed in the same way, but does not wait.
 //	U9  Friends see a user leave at most once for each time they saw them enter:
 //	    not when one of several devices leaves, not within Grace.
 //	    Without LastKnown, they cannot tell who hides from who goes offline.
@@ -71,7 +72,7 @@
 //	U18 A radius ends with the connection that requested it; after the last
 //	    connection, within Grace.
 //	U19 With Far: a connection that watches has a pin for each friend who shares and
-//	    whom only distance keeps out of the view. Quiet zones (U5) are suspended
+//	    whom only distance or uncertainty keeps out of the view. Quiet zones (U5) are suspended
 //	    towards a user who watches, and towards nobody else.
 //	U20 Always, with Feed: the feed gets no more than the share with everyone allows, and
 //	    nothing before the store has said what that is. A narrower share or an erasure
@@ -80,10 +81,8 @@
 //	    offline. Neither that nor a lost message causes all friendships to be read.
 //	U22 A session that is handed over with its friends continues without a read, and
 //	    neither its view nor what `area` friends are shown changes.
-//	U23 With Far: a user who has only coarse fixes is in friends' far lists at any
-//	    distance, and has all friends in their own. Near views, strangers and the feed
-//	    treat the user as without a position. An area states a coarse accuracy. Rooms show
-//	    such fixes with or without Far.
+//	U23 Places and the feed use only precise fixes, and a coarse one changes no resting place.
+//	    Strangers keep the cell of the last precise fix until a coarse one rules it out.
 //	U24 With LastKnown: a friend who is neither in the view nor has a live pin stays in
 //	    the far list with the last position that the viewer was allowed to see during
 //	    this friendship. A hide withholds it once Grace has passed, and nothing that the

@@ -10,14 +10,17 @@ func (s *State) ToldCell() (geo.Point, bool) {
 	if s.area == nil || s.area.shown == nil {
 		return geo.Point{}, false
 	}
-	return s.area.shown.At, true
+	return s.seenAt(presence.Area), true
 }
 
-// PreciseAt is the point from which distances to friends are measured.
-func (s *State) PreciseAt() geo.Point { return s.at }
+// ToldAccuracy is the accuracy that the told cell states, or 0.
+func (s *State) ToldAccuracy() float64 { return uncertainty(s.positionFor(presence.Area)) }
 
-// ShownCell is ToldCell, or the cell of a coarse fix that replaces it.
-func (s *State) ShownCell() geo.Point { return s.positionFor(presence.Area).At }
+// PreciseAt is where the last precise fix was taken.
+func (s *State) PreciseAt() geo.Point { return s.lastPrecise() }
+
+// Coarse reports whether the position is a coarse fix.
+func (s *State) Coarse() bool { return s.position != nil && s.position.Coarse() }
 
 // WithoutShortPath returns a twin of s, which is new, that applies the general rules to all friends.
 func (s *State) WithoutShortPath() *State {

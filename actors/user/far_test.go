@@ -227,7 +227,7 @@ func (s farScene) toggle(p *person) {
 // comparePins requires that near and far friends together are what the twin shows to a
 // viewer whose radius spans the earth.
 func (s farScene) comparePins(viewer *person, near map[presence.PublicID]bool) {
-	viewer = evenIfCoarse(viewer)
+	viewer = s.shown(viewer, s.now())
 	everywhere := *viewer
 	everywhere.located, everywhere.radius = true, 30_000_000 // the list needs no position
 	lapsed := s.cfg.Cached && s.now()-viewer.heard >= presence.Millis(s.cfg.StaleAfter.Milliseconds())
@@ -240,7 +240,7 @@ func (s farScene) comparePins(viewer *person, near map[presence.PublicID]bool) {
 			s.fail("%s has no list, or a faulty one: %v", viewer.public, screen.faults)
 		}
 		for _, friend := range s.people {
-			friend = evenIfCoarse(friend)
+			friend = s.shown(friend, s.now())
 			pin, shown := screen.view[friend.public]
 			v := s.verdict(&everywhere, friend, s.now())
 			if v == either && friend.located && s.mode(friend, viewer, s.now()) == presence.None {
@@ -255,16 +255,6 @@ func (s farScene) comparePins(viewer *person, near map[presence.PublicID]bool) {
 			}
 		}
 	}
-}
-
-// evenIfCoarse returns p with a position, if p has only coarse fixes (U23).
-func evenIfCoarse(p *person) *person {
-	if p.located || !p.running || p.coarse == (geo.Point{}) {
-		return p
-	}
-	vague := *p
-	vague.located, vague.at = true, p.coarse
-	return &vague
 }
 
 // checkFading requires that the pin of a friend who hides lasts no longer than the grace.
@@ -283,9 +273,7 @@ func (s farScene) checkFading(conn model.ConnID, viewer, friend *person, shown b
 func (s farScene) comparePin(viewer, friend *person, pin *model.Near) {
 	mode, at := s.mode(friend, viewer, s.now()), friend.at
 	if mode == presence.Area {
-		at = s.cores[friend.id].ShownCell()
-	} else if friend.coarse != (geo.Point{}) && (s.now() > friend.defers || pin.Position.At != at) {
-		at = friend.coarse
+		at, _ = s.cores[friend.id].ToldCell()
 	}
 	s.checked[mode]++
 	if pin.Position.Precision != mode || pin.Position.At != at {
@@ -294,7 +282,7 @@ func (s farScene) comparePin(viewer, friend *person, pin *model.Near) {
 	from := func(p geo.Point) bool {
 		return math.Abs(geo.Distance(p, at)-float64(pin.Distance)) <= 0.011*float64(pin.Distance)
 	}
-	if viewer.located != presence.IsSet(pin.Distance) || viewer.located && !from(viewer.at) && !from(viewer.coarse) {
+	if viewer.located != presence.IsSet(pin.Distance) || viewer.located && !from(viewer.at) {
 		s.fail("%s is %.0f m from %s, not %.0f m", viewer.public, geo.Distance(viewer.at, at), friend.public, pin.Distance)
 	}
 }

@@ -136,10 +136,16 @@ func (t *turn) placePin(v *farView, f *friend, p *pin) {
 		v.hide(p, model.Away)
 	case t.now >= expires:
 		v.hide(p, model.Silent)
-	case p.shown.Position == nil && t.precise() && !f.vague() && t.to(f) <= float64(t.radius) && (!t.cfg.Mutual || t.modeTo(f) != presence.None): // about to enter the near view
+	case p.shown.Position == nil && t.aboutToEnter(f, p.position):
 	default:
-		v.show(p, t.standpoint())
+		v.show(p, t.at)
 	}
+}
+
+// aboutToEnter reports whether f, at theirs, enters the near view as soon as it follows.
+func (t *turn) aboutToEnter(f *friend, theirs *presence.Position) bool {
+	maySee := !t.cfg.Mutual || t.modeTo(f) != presence.None
+	return t.located && maySee && t.clearlyWithin(t.radius, theirs, t.to(f))
 }
 
 func (v *farView) show(p *pin, from geo.Point) {

@@ -14,7 +14,7 @@ func (f *feedState) empty() bool { return f.firstFeed == nil }
 
 // feedMode is how precisely the location feed may show the user now (U20).
 func (t *turn) feedMode() presence.Mode {
-	if !t.cfg.Feed || !t.ready || t.vague || t.marked(late) || t.id.Guest() {
+	if !t.cfg.Feed || !t.ready || t.onlyCoarse() || t.marked(late) || t.id.Guest() {
 		return presence.None
 	}
 	if t.extra != nil {

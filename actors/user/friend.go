@@ -44,7 +44,7 @@ const (
 	modeNone                     // …or none; neither = exact
 	ranged                       // they have a slot
 	spoke                        // version is set
-	blurred                      // they are shown elsewhere than at, by an inaccurate fix
+	blurred                      // they are shown elsewhere than at
 	fades                        // they hide, and are in our view until their slot's heard is stale
 	jumped                       // at is an unconfirmed jump
 	published                    // other services were last told that they are near

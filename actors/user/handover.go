@@ -217,7 +217,7 @@ func (t *turn) greetingsCrossed() bool {
 	}
 	for i := range t.active {
 		f := &t.active[i]
-		if f.has(knows) && f.has(toldFollows) && !f.has(follows|hides) && !f.vague() && t.to(f) <= float64(model.ExitRadius(t.radius)) {
+		if f.has(knows) && f.has(toldFollows) && !f.has(follows|hides) && t.to(f) <= float64(model.ExitRadius(t.radius)) {
 			return true
 		}
 	}
@@ -248,8 +248,8 @@ func (t *turn) checkpoint() *protocol.Checkpoint {
 	}
 	if p := t.position; p != nil && !t.marked(late) { // the new home would show a late position to everybody
 		fix := position.FixOf(p)
-		if t.precise() && fix.Coarse() {
-			c.Fixes = append(c.Fixes, model.Fix{At: t.at, TS: t.locatedAt()})
+		if t.hasPrecise() && fix.Coarse() {
+			c.Fixes = append(c.Fixes, model.Fix{At: t.lastPrecise(), TS: t.lastPreciseTime()})
 		}
 		c.Fixes = append(c.Fixes, fix)
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// A handover must neither refresh an old report nor let a coarse fix decide who is near.
+// A handover must neither refresh an old report nor lose the precise fix before a coarse one.
 func TestCheckpoint_SurvivesAHandover(t *testing.T) {
 	cfg := Default()
 	cfg.Cached, cfg.Routed = true, true
@@ -31,7 +31,7 @@ func TestCheckpoint_SurvivesAHandover(t *testing.T) {
 	s := New(&cfg, 1, 99)
 	s.Step(time.UnixMilli(int64(now)), &protocol.Claimed{User: "alice", Session: 42, Resume: want}, new(actors.Outbox))
 	require.EqualValues(t, 42, s.session)
-	require.Equal(t, precise, s.at)
+	require.Equal(t, precise, s.lastPrecise())
 	require.False(t, s.listed, "no position is cached before the shares are known")
 	require.Equal(t, want, (&turn{State: s, now: now}).checkpoint())
 

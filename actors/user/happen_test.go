@@ -46,6 +46,7 @@ func (s *scene) happen(p *person) {
 // nextPoint is a step of a walk, a visit to somebody, or a place far away.
 func (s *scene) nextPoint(p, other *person) geo.Point {
 	bearing := s.rng.Float64() * 360
+	p, other = s.shown(p, s.now()), s.shown(other, s.now())
 	from := p.at
 	if !p.located {
 		from = geo.Offset(s.centre, s.rng.Float64()*30_000, bearing)
@@ -132,6 +133,12 @@ func (s *scene) report(p *person, at geo.Point) {
 	p.seq++
 	fix := model.Fix{At: at, Seq: p.seq, TS: s.now(), Sent: s.now(), Accuracy: 10, Speed: 3, Heading: 90, Battery: 0.5, Altitude: presence.Unset()}
 	late := false
+	if s.rng.IntN(40) == 0 {
+		p.approximate = !p.approximate
+	}
+	if p.approximate {
+		fix.Accuracy = []float32{1100, 2000, 5000, 14_000}[s.rng.IntN(4)]
+	}
 	switch s.rng.IntN(12) {
 	case 0:
 		fix.Accuracy = 1001 + float32(s.rng.IntN(5000))
@@ -151,10 +158,21 @@ func (s *scene) report(p *person, at geo.Point) {
 		if p.defers = 0; p.located && geo.Distance(p.at, at) <= agreesWithin {
 			p.defers = s.now() + 10*60_000
 		}
+		if fix.Coarse() {
+			outOfReach := func(from geo.Point) bool {
+				return from != geo.Point{} && geo.Distance(from, at) > float64(fix.Accuracy)
+			}
+			if p.leapt = s.cfg.MaxSpeed > 0 && (outOfReach(p.at) || outOfReach(p.coarse) || outOfReach(p.held)); p.leapt {
+				p.jumpedAt = s.now()
+			}
+		}
 		heard := p.heard
 		s.reported(p, at, fix.Coarse(), since, fix.TS, s.now())
 		if s.now()-fix.TS >= model.Ahead {
 			p.heard = max(heard, fix.TS)
+		}
+		if fix.Coarse() {
+			p.doubt = float64(fix.Accuracy)
 		}
 		if !p.jumped && !fix.Coarse() {
 			p.fixed = fix.TS

@@ -1,6 +1,7 @@
 package user
 
 import (
+	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/presence"
@@ -15,7 +16,18 @@ type jumpState struct {
 func (j *jumpState) empty() bool { return j.beforeJump == geo.Point{} }
 
 // unconfirmed reports whether events that depend on the user's position are withheld.
-func (s *State) unconfirmed() bool { return s.extra != nil && s.extra.beforeJump != geo.Point{} }
+func (s *State) unconfirmed() bool {
+	switch {
+	case s.extra == nil || s.position == nil:
+		return false
+	case s.position.Coarse():
+		return s.extra.lifts != nil && s.extra.lifts.coarseJump
+	}
+	return s.preciseUnconfirmed()
+}
+
+// preciseUnconfirmed reports whether the last precise fix is a jump that no other has confirmed.
+func (s *State) preciseUnconfirmed() bool { return s.extra != nil && s.extra.beforeJump != geo.Point{} }
 
 // unconfirmedAt reports whether the device that places follow has jumped to p.
 func (s *State) unconfirmedAt(p geo.Point) bool {
@@ -29,22 +41,51 @@ func (s *State) jumping() bool {
 	return ok
 }
 
-// noteJump records whether the position that is about to be taken is unconfirmed. It
-// reports whether that ends a time of being unconfirmed.
-func (t *turn) noteJump() (ended bool) {
+// noteJump records whether the last precise fix is unconfirmed.
+func (t *turn) noteJump() {
 	if !t.cfg.Published && !t.cfg.Notifies {
-		return false
+		return
 	}
 	if from, _, ok := t.set.Jump(t.set.Leader()); ok {
 		t.more().beforeJump, t.openLifts().plausible = from, t.set.BeforeJump()
+	} else if t.preciseUnconfirmed() {
+		t.extra.beforeJump = geo.Point{}
+		t.slim()
+	}
+}
+
+// noteCoarseJump records whether a coarse position is out of reach from the previous one, which may
+// be nil. A wrong cell tower gives such a fix. After a restart, the previous one must not count (U26).
+func (t *turn) noteCoarseJump(was *presence.Position, restart bool) {
+	hasEvents := t.cfg.Published || t.cfg.Notifies
+	jumps := hasEvents && !restart && was != nil && t.outOfReach(was)
+	if jumps || t.lifted() != nil {
+		t.openLifts().coarseJump = jumps
+	}
+}
+
+// outOfReach reports whether neither travel nor the two accuracies explain the way from was to the position.
+func (t *turn) outOfReach(was *presence.Position) bool {
+	if t.cfg.MaxSpeed == 0 || t.cfg.JumpHold == 0 {
 		return false
+	}
+	p := t.position
+	travel := t.cfg.MaxSpeed * position.Seconds(p.TS-was.TS)
+	return geo.Distance(was.At, p.At) > travel+uncertainty(was)+uncertainty(p)
+}
+
+// confirmByRest follows a renewal of an unconfirmed position. A device at rest may never send a second fix.
+func (t *turn) confirmByRest(c *position.Change) {
+	switch {
+	case t.position.Coarse():
+		t.lifted().coarseJump = t.now-t.position.TS < position.RestConfirms
+	case c.Confirmed:
+		t.noteJump()
+		t.trackArea()
 	}
 	if !t.unconfirmed() {
-		return false
+		t.releaseEvents()
 	}
-	t.extra.beforeJump = geo.Point{}
-	t.slim()
-	return true
 }
 
 // releaseEvents publishes what was withheld and still applies, and has friends do the same.

@@ -12,7 +12,8 @@ import (
 	"github.com/kith-nearby/kith/internal/model"
 )
 
-func coarsely(f *model.Fix) { f.Accuracy = 1400 }
+// coarsely makes a fix too inaccurate to bring anybody into a view.
+func coarsely(f *model.Fix) { f.Accuracy = 9000 }
 
 // A phone that wakes up often sends a coarse fix first, and a precise one soon after it.
 func TestU8_SpeedIsMeasuredFromTheLastPreciseFix(t *testing.T) {

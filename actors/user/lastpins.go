@@ -218,7 +218,7 @@ func (t *turn) placeLastPin(v *farView, id presence.UserID) {
 	if l == nil {
 		return
 	}
-	f, p, from := t.find(id), v.pins[id], t.standpoint()
+	f, p, from := t.find(id), v.pins[id], t.at
 	switch expires := l.Heard + millis(t.cfg.LastKnown); {
 	case t.cfg.Mutual && t.last.audience.Mode(id) == presence.None:
 		t.dropLastPin(id, model.Hidden)
@@ -230,7 +230,7 @@ func (t *turn) placeLastPin(v *farView, id presence.UserID) {
 		v.hide(&l.pin, model.Away)
 	case t.now < l.Lingers && l.pin.shown.Position != l.offline:
 		// A friend who had disconnected instead would still be live, in one list or the other.
-		if !t.precise() || l.Position.Coarse() || geo.Distance(t.at, l.Position.At) > float64(t.radius) {
+		if !t.located || !t.clearlyWithin(t.radius, l.Position, geo.Distance(t.at, l.Position.At)) {
 			l.pin.position = l.Position
 			v.show(&l.pin, from)
 		} else {

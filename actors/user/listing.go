@@ -14,7 +14,13 @@ import (
 
 // byArea reports whether the cell for strangers follows from the one that `area` friends see. It
 // does not if the user has only coarse fixes, or one that rules out the last precise one.
-func (s *State) byArea() bool { return s.precise() && s.standpoint() == s.at }
+func (s *State) byArea() bool {
+	if !s.hasPrecise() {
+		return false
+	}
+	p := s.position
+	return !p.Coarse() || geo.Distance(p.At, s.lastPrecise()) <= float64(p.Accuracy)
+}
 
 // expired reports whether the user's last report is too old for the next tick.
 func (t *turn) expired() bool {

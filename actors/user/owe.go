@@ -18,7 +18,9 @@ import (
 //	d(now, v') >= d(u,v) - d(now,u) - d(v',v) >= R
 //
 // Within R every report is owed ("follows"), and a friend enters a view only
-// while it follows, so that nobody enters on an outdated position.
+// while it follows, so that nobody enters on an outdated position. Uncertainty
+// brings nobody in from beyond R, so it leaves quiet zones as they are. It can
+// keep a friend in a view beyond R, and such a pair goes on following.
 
 // why says what made a friend's turn come.
 type why uint8
@@ -152,9 +154,6 @@ func (t *turn) reach(f *friend, mode presence.Mode) float64 {
 
 // mustFollow reports whether every report of ours is owed to f.
 func (t *turn) mustFollow(f *friend, at geo.Point, mode presence.Mode) bool {
-	if t.vague {
-		return false
-	}
 	if !f.has(knows) || f.has(hides) {
 		// Where they are we may not know, but they may see us.
 		return f.has(hides) && !t.cfg.Mutual
@@ -163,10 +162,12 @@ func (t *turn) mustFollow(f *friend, at geo.Point, mode presence.Mode) bool {
 		return true // the pair may still be in range
 	}
 	reach := t.reach(f, mode)
-	switch {
-	case !f.has(ranged) && geo.DistanceAtLeast(at, f.at) > reach:
+	if f.has(ranged) {
+		reach += extension(t.positionFor(mode), f.slot.shown)
+	} else if geo.DistanceAtLeast(at, f.at) > reach {
 		return false
-	case mode == presence.Area:
+	}
+	if mode == presence.Area {
 		return geo.Distance(at, f.at) <= reach
 	}
 	return t.to(f) <= reach
@@ -189,7 +190,7 @@ func (s *State) hidesFrom(f *friend) bool { return !s.cfg.Mutual || s.shareWith(
 // seenAt is what decides for a friend with mode where we are.
 func (s *State) seenAt(mode presence.Mode) geo.Point {
 	if mode == presence.Area {
-		return s.area.shown.At
+		return s.positionFor(mode).At
 	}
 	return s.at
 }
@@ -213,9 +214,6 @@ func (t *turn) sendPosition(f *friend, mode presence.Mode, follow bool, why why)
 		t.address(told, why)
 		if mode == presence.Area {
 			t.blur(told)
-		}
-		if t.vague {
-			told.Radius = vagueRadius
 		}
 		t.made[form] = told
 	}
@@ -259,6 +257,7 @@ func (s *State) positionFor(mode presence.Mode) *presence.Position {
 // has changed: far friends may have to be told too, and the view looks different.
 func (t *turn) oweReport(moved bool) {
 	sent := 0
+	moved, t.untold = moved || t.untold, false
 	if moved && t.farMatter() {
 		sent = t.oweEverybody()
 	} else {

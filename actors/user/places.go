@@ -292,7 +292,7 @@ func (t *placeTurn) checkPlaces() {
 			if !endless(f) {
 				t.wakeBy(max(f.Due, t.orderAt))
 			}
-		case t.trusted() && t.set.BesideGuide(t.at):
+		case t.trusted() && t.set.BesideGuide(t.lastPrecise()):
 			t.decideSide(f, new(position.FixOf(t.position)))
 		case anchor != nil && beyond(f, anchor.At) > position.UsableAccuracy:
 			t.decideSide(f, anchor) // the device is stale, or does not lead

@@ -72,7 +72,9 @@ func (s *scene) comparePublished(viewer *person, view map[presence.PublicID]bool
 		if friend.jumpedAt != 0 && view[friend.public] && s.mode(friend, viewer, s.now()) == presence.None {
 			continue // the fix that confirmed the jump may have come after they hid
 		}
-		if p.near[viewer.id][friend.id] != view[friend.public] && !viewer.jumped && !friend.jumped && !(friend.ghost != 0 && !friend.located) {
+		withheld := viewer.unconfirmed() || friend.unconfirmed()
+		ghost := friend.ghost != 0 && !s.shown(friend, s.now()).located
+		if p.near[viewer.id][friend.id] != view[friend.public] && !withheld && !ghost {
 			s.fail("%s sees %s: %t; what was published says otherwise", viewer.public, friend.public, view[friend.public])
 		}
 	}

@@ -86,7 +86,7 @@ func TestU6_WhatIsLeftOutIsCounted(t *testing.T) {
 
 // A phone that reconnects indoors often ends its backlog with a cell fix.
 func TestU7_ABacklogThatEndsWithACoarseFixLocatesTheUser(t *testing.T) {
-	tw := newTown(t, 1000, "ann", "bob")
+	tw := newTown(t, 8047, "ann", "bob")
 	home := point(t, 52.5, 13.4)
 	tw.connect("ann", "phone")
 	tw.connect("bob", "phone")
@@ -102,9 +102,9 @@ func TestU7_ABacklogThatEndsWithACoarseFixLocatesTheUser(t *testing.T) {
 	require.Equal(t, now, near[0].Position.TS)
 }
 
-// Both fixes are taken in one step, and a friend who is near already is told of each.
+// Both fixes are taken in one step.
 func TestU7_AFriendWhoIsNearSeesTheCoarseEndOfABacklog(t *testing.T) {
-	tw := newTown(t, 1000, "ann", "bob")
+	tw := newTown(t, 8047, "ann", "bob")
 	home := point(t, 52.5, 13.4)
 	for _, name := range []presence.PublicID{"ann", "bob"} {
 		tw.connect(name, "phone")

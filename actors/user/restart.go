@@ -34,7 +34,7 @@ func (t *turn) restart(c *position.Change) {
 	if c.Fix.Coarse() { // noteJump does this for a precise one
 		t.extra.jumpState = jumpState{}
 	}
-	t.origin, t.at, l.precise, l.plausible = c.Origin, geo.Point{}, 0, 0
+	t.origin, t.at, l.plausible, l.coarseJump = c.Origin, geo.Point{}, 0, false
 	t.lookAtAll()
 }
 

@@ -376,10 +376,10 @@ func (t *turn) sharedIn(in *inRoom) (shown protocol.Shown) {
 		}
 		return shown
 	}
-	if !in.stay.Hidden && t.position != nil && !t.precise() {
+	if !in.stay.Hidden && t.onlyCoarse() {
 		return t.shownCoarse(&in.cell, mode)
 	}
-	if in.stay.Hidden || !t.ready || !t.precise() || mode == presence.None {
+	if in.stay.Hidden || !t.ready || !t.located || mode == presence.None {
 		return shown
 	}
 	if mode == presence.Exact {

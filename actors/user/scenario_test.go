@@ -173,16 +173,16 @@ func TestU6_ClockAheadDoesNotFreezeADevice(t *testing.T) {
 	tw.told("ann", "enter bob 500 m")
 }
 
-func TestU7_InaccurateFixMovesNobody(t *testing.T) {
+func TestU7_OnlyACoarseFixIsUncertain(t *testing.T) {
 	tw, home := pairOf(t, 1000)
 	tw.fix("bob", geo.Offset(home, 500, 0), accuracy(1500))
 	tw.told("ann")
 	tw.fix("bob", geo.Offset(home, 500, 0), accuracy(999))
 	tw.told("ann", "enter bob 500 m")
-	tw.fix("bob", geo.Offset(home, 90_000, 0), accuracy(5000))
+	tw.fix("bob", geo.Offset(home, 2900, 0), accuracy(5000))
 	tw.told("ann")
-	require.InDelta(t, 90_000, tw.inspect("ann").Near[0].Distance, 1, "it is shown where it says it is, with its circle")
-	tw.fix("bob", geo.Offset(home, 90_000, 0), accuracy(0)) // 0 = unknown, not inaccurate
+	require.InDelta(t, 2900, tw.inspect("ann").Near[0].Distance, 1, "it is shown where it says it is, with its circle")
+	tw.fix("bob", geo.Offset(home, 2900, 0), accuracy(0)) // 0 = unknown, not inaccurate
 	tw.told("ann", "gone bob away")
 }
 

@@ -137,7 +137,7 @@ func (t *turn) ownPosition(sent *model.Fix) protocol.OwnPosition {
 		own.Fix = &presence.Position{At: sent.At, TS: sent.TS, Accuracy: sent.Accuracy}
 		own.Cell = t.areaOfSentFix(own.Fix)
 	case own.Fix != nil:
-		own.Trusted = t.trusted() && t.set.BesideGuide(t.at)
+		own.Trusted = t.trusted() && t.set.BesideGuide(t.lastPrecise())
 		own.Fix, own.Cell = t.forStore(own.Fix), t.forStore(t.presentArea(new(t.whereabouts())))
 	}
 	return own

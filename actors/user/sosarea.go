@@ -69,22 +69,22 @@ func (t *turn) presentArea(where *model.Whereabouts) *presence.Position {
 	switch {
 	case !t.sharesArea():
 		return nil
-	case !t.precise():
+	case t.onlyCoarse():
 		return areaOf(p, presence.AreaGrid.Snap(p.At))
 	}
-	if t.unconfirmed() {
+	if t.preciseUnconfirmed() {
 		where = &model.Whereabouts{Places: slices.Clone(where.Places)}
-		where.Fix(t.at, presence.Unset(), t.now)
+		where.Fix(t.lastPrecise(), presence.Unset(), t.now)
 	}
 	cell, changed := where.Next(t.now)
 	if where == &t.area.where {
 		t.area.unsaved |= changed // the next tick stores them
 	}
 	if !p.Coarse() {
-		return areaOf(&presence.Position{TS: t.locatedAt()}, cell)
+		return areaOf(&presence.Position{TS: t.lastPreciseTime()}, cell)
 	}
 	// The precise fix may be a restricted one, which an SOS reveals only while it is current.
-	outdated := t.now-t.locatedAt() > presence.AreaTick
+	outdated := t.now-t.lastPreciseTime() > presence.AreaTick
 	if outdated || geo.Distance(presence.AreaGrid.Snap(p.At), cell) > float64(p.Accuracy) {
 		return areaOf(p, presence.AreaGrid.Snap(p.At))
 	}

@@ -20,7 +20,7 @@ func (t *turn) steady(f *friend) bool {
 		want |= published
 	}
 	return f.bits&^blurred == want && f.rough == 0 && !t.cfg.noShortPath &&
-		t.modeTo(f) == presence.Exact && t.ready && t.precise() && !f.vague() &&
+		t.modeTo(f) == presence.Exact && t.ready && t.located &&
 		t.now < f.slot.heard+millis(t.cfg.StaleAfter) &&
 		t.to(f) <= float64(model.ExitRadius(t.radius))
 }

@@ -99,7 +99,7 @@ func (t *turn) onSeeStrangers(m *protocol.SeeStrangers) {
 		return
 	}
 	t.goMeeting(m.Meeting)
-	if !t.mayMingle() && !t.precise() {
+	if !t.mayMingle() && !t.hasPrecise() {
 		t.showStatus()
 	}
 	t.mingle()
@@ -108,7 +108,10 @@ func (t *turn) onSeeStrangers(m *protocol.SeeStrangers) {
 func (t *turn) goMeeting(m model.Meeting) {
 	d := t.meets()
 	if d == nil {
-		d = &meeting{cell: m.Lookout, last: t.standpoint(), lastAt: t.now, since: t.now, changed: t.now, appears: t.cfg.Strangers.Appears(t.id, t.now)}
+		d = &meeting{cell: m.Lookout, last: t.at, lastAt: t.now, since: t.now, changed: t.now, appears: t.cfg.Strangers.Appears(t.id, t.now)}
+		if t.byArea() {
+			d.last = t.lastPrecise()
+		}
 		t.more().meeting = d
 		t.wakeBy(d.appears)
 	}
@@ -361,12 +364,8 @@ func (t *turn) followWay(at geo.Point) {
 
 // mingleCoarsely handles a coarse fix, which may decide a wide cell.
 func (t *turn) mingleCoarsely() {
-	if t.cfg.Strangers == nil || t.byArea() {
-		return
-	}
-	t.followWay(t.position.At)
-	if x := t.extra; !t.located && !t.marked(listRead) && (x == nil || x.syncing == nil && !x.unread) {
-		t.sync() // the user may have opted in
+	if t.cfg.Strangers != nil && !t.byArea() {
+		t.followWay(t.position.At)
 	}
 }
 

@@ -116,8 +116,11 @@ func samePosition(was, now *presence.Position) bool {
 		return false
 	}
 	same := func(a, b float32) bool { return a == b || !presence.IsSet(a) && !presence.IsSet(b) }
+	if !same(was.Accuracy, now.Accuracy) {
+		return false
+	}
 	return now.Precision == presence.Area || was.Lasts == now.Lasts &&
-		same(was.Accuracy, now.Accuracy) && same(was.Speed, now.Speed) && same(was.Heading, now.Heading) && same(was.Battery, now.Battery)
+		same(was.Speed, now.Speed) && same(was.Heading, now.Heading) && same(was.Battery, now.Battery)
 }
 
 // forget drops what f told.

@@ -59,7 +59,7 @@ func (s *State) carriedTrail() (reports []model.Batch) {
 
 // notePosition keeps the present position for places that have not seen its report.
 func (t *turn) notePosition(power model.Power) {
-	if d := t.set.Leader(); d != nil && !t.jumping() && t.precise() && !t.marked(restored|late) && t.fresh() {
+	if d := t.set.Leader(); d != nil && !t.jumping() && t.hasPrecise() && !t.marked(restored|late) && t.fresh() {
 		t.noteTrail(&model.Batch{Device: d.ID, Fixes: []model.Fix{position.FixOf(t.position)}, Power: power})
 		if t.still {
 			t.noteTrail(&model.Batch{Device: d.ID, Rests: t.heard})

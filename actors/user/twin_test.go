@@ -20,8 +20,8 @@ type twin struct {
 	cfg     user.Config
 	people  []*person
 	friends map[[2]presence.UserID]*pair
-	rev     uint64                                             // the latest that was given to anything
-	told    func(presence.UserID) (cell geo.Point, known bool) // to whom has `area`
+	rev     uint64                            // the latest that was given to anything
+	core    func(presence.UserID) *user.State // for the cell, and for whether a coarse fix is deferred
 }
 
 // areaLag is how much longer who has `area` may see somebody who reports no more.
@@ -45,6 +45,8 @@ type person struct {
 	allRev uint64
 	turned presence.Millis // when they last changed how they share with anybody
 
+	approximate bool // the phone gives only coarse fixes, until it is switched
+
 	ends  []presence.Millis // of all their timed shares
 	eased []presence.Millis // when a restriction was lifted or an area share ended, or will be
 	fixed presence.Millis   // the time of the last precise fix that was believed at once
@@ -56,6 +58,7 @@ type person struct {
 	located bool
 	at      geo.Point
 	coarse  geo.Point       // of an inaccurate fix after at; else zero
+	doubt   float64         // the accuracy of coarse
 	defers  presence.Millis // until when at may be shown instead of coarse (U7)
 	heard   presence.Millis
 	back    presence.Millis // when they last reported after they had been stale
@@ -69,6 +72,7 @@ type person struct {
 	heldUntil  presence.Millis
 	jumped     bool // no fix has confirmed held
 	jumpedAt   presence.Millis
+	leapt      bool            // the newest coarse fix may be out of reach from the position before it
 	lastCoarse bool            // the newest fix is coarse, so a still says nothing about held
 	sure       geo.Point       // the position before the jump
 	sureFor    presence.Millis // time between sure and held
@@ -98,6 +102,9 @@ func (t *twin) mode(a, b *person, now presence.Millis) presence.Mode {
 	}
 	return model.Tighter(a.all.At(now), pair.share[side].At(now))
 }
+
+// unconfirmed reports whether the position of p may be a jump.
+func (p *person) unconfirmed() bool { return p.jumped || p.leapt && p.lastCoarse }
 
 // waits reports whether the position may be from before the end of a timed share (U26).
 func (p *person) waits(now presence.Millis) bool {
@@ -135,7 +142,7 @@ func (p *person) started(cfg *user.Config) {
 		return
 	}
 	*p = person{
-		id: p.id, public: p.public, all: p.all, allRev: p.allRev, turned: p.turned, ends: p.ends, eased: p.eased, seq: p.seq, ghost: p.ghost,
+		id: p.id, public: p.public, all: p.all, allRev: p.allRev, turned: p.turned, ends: p.ends, eased: p.eased, seq: p.seq, ghost: p.ghost, approximate: p.approximate,
 		running: true, radius: cfg.Radius, conns: map[model.DeviceID]*client{}, last: map[model.DeviceID]presence.Millis{}, reports: map[model.DeviceID]presence.Millis{},
 	}
 }
@@ -219,6 +226,20 @@ func (p *person) believed(at geo.Point) {
 	}
 }
 
+// shown returns p at the position that friends have, with its uncertainty in doubt.
+func (t *twin) shown(p *person, now presence.Millis) *person {
+	shown := *p
+	switch {
+	case !p.running || p.coarse == (geo.Point{}):
+		shown.doubt = 0
+	case p.located && now <= p.defers && !t.core(p.id).Coarse():
+		shown.doubt = 0
+	default:
+		shown.located, shown.at = true, p.coarse
+	}
+	return &shown
+}
+
 // verdict of the twin on one viewer and one friend.
 type verdict uint8
 
@@ -228,6 +249,7 @@ const (
 	either
 )
 
+// verdict takes both people as shown returns them.
 func (t *twin) verdict(viewer, friend *person, now presence.Millis) verdict {
 	stale := presence.Millis(t.cfg.StaleAfter.Milliseconds())
 	lasts := max(stale, model.Lasts(friend.pause)) // at most
@@ -248,17 +270,19 @@ func (t *twin) verdict(viewer, friend *person, now presence.Millis) verdict {
 	case mode == presence.None:
 		return either // for a while, as it was with exact or area: see scene.fades
 	}
-	at := friend.at
+	at, doubt := friend.at, friend.doubt
 	if mode == presence.Area {
 		var known bool
-		if at, known = t.told(friend.id); !known || silent >= stale || now-friend.back < areaLag {
+		if at, known = t.core(friend.id).ToldCell(); !known || silent >= stale || now-friend.back < areaLag {
 			return either
 		}
+		doubt = t.core(friend.id).ToldAccuracy()
 	}
+	doubt = math.Hypot(viewer.doubt, doubt)
 	switch d := geo.Distance(viewer.at, at); {
-	case d <= float64(viewer.radius) && silent < stale:
+	case d+doubt <= float64(viewer.radius) && silent < stale:
 		return must
-	case d > float64(model.ExitRadius(viewer.radius)):
+	case d > max(float64(model.ExitRadius(viewer.radius)), float64(viewer.radius)+min(doubt, 2000)):
 		return mustNot
 	}
 	return either

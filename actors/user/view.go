@@ -35,7 +35,7 @@ func (t *turn) look(f *friend, refresh bool) {
 // inView is the rule of the view (U1), and why not.
 func (t *turn) inView(f *friend) (bool, model.Reason) {
 	slot := &f.slot
-	if slot.shown == nil || !t.precise() || f.vague() {
+	if slot.shown == nil || !t.located {
 		return false, model.Away
 	}
 	if t.cfg.Mutual && t.modeTo(f) == presence.None {
@@ -52,13 +52,13 @@ func (t *turn) inView(f *friend) (bool, model.Reason) {
 	if !f.has(knows) { // after the check above, so that a withheld event still expires
 		return false, model.Away
 	}
-	limit := t.radius
 	if f.has(near) || f.has(follows) && t.wasNear(f) {
-		limit = model.ExitRadius(t.radius)
-	} else if !f.has(follows) || t.lateAndStale() {
+		return !t.clearlyBeyond(t.radius, slot.shown, t.to(f)), model.Away
+	}
+	if !f.has(follows) || t.lateAndStale() {
 		return false, model.Away // either position may be outdated
 	}
-	return t.to(f) <= float64(limit), model.Away
+	return t.clearlyWithin(t.radius, slot.shown, t.to(f)), model.Away
 }
 
 // staleAt is when a friend in the view has not reported for too long.

@@ -116,7 +116,7 @@ func newScene(seed uint64) *scene {
 	s.centre = s.somewhere()
 	for i := range 2 + s.rng.IntN(2+s.rng.IntN(38)) {
 		id := presence.UserID(i + 1)
-		s.people = append(s.people, &person{id: id, public: presence.PublicID(fmt.Sprintf("p%d", id))})
+		s.people = append(s.people, &person{id: id, public: presence.PublicID(fmt.Sprintf("p%d", id)), approximate: id%5 == 0})
 	}
 	for _, a := range s.people {
 		for _, b := range s.people {
@@ -134,7 +134,7 @@ func newScene(seed uint64) *scene {
 		s.published.begins(presence.UserID(to.ID))
 		return core
 	}
-	s.told = func(id presence.UserID) (geo.Point, bool) { return s.cores[id].ToldCell() }
+	s.core = func(id presence.UserID) *user.State { return s.cores[id] }
 	w.Watch = s.watch
 	w.Faults = actorstest.Faults{Delay: time.Duration(1+s.rng.IntN(3000)) * time.Millisecond, Reorder: s.rng.IntN(2) == 0}
 	if s.rng.IntN(2) == 0 {
@@ -255,6 +255,7 @@ func (s *scene) compare() {
 				continue
 			}
 			s.fades(viewer, friend, view[friend.public])
+			viewer, friend := s.shown(viewer, s.now()), s.shown(friend, s.now())
 			v := s.verdict(viewer, friend, s.now())
 			if v == must && s.cfg.Cached && s.now()-viewer.heard >= presence.Millis(s.cfg.StaleAfter.Milliseconds()) {
 				v = either // the viewer's entry has lapsed, so that who comes does not find them until they report
@@ -283,7 +284,7 @@ func (s *scene) compare() {
 // viewer has heard of it, which was at the latest when somebody last looked.
 func (s *scene) fades(viewer, friend *person, seen bool) {
 	key, now := [2]presence.UserID{viewer.id, friend.id}, s.now()
-	if !seen || s.mode(friend, viewer, now) != presence.None || !friend.running || !friend.located {
+	if !seen || s.mode(friend, viewer, now) != presence.None || !friend.running || !s.shown(friend, now).located {
 		delete(s.fading, key)
 		return
 	}
@@ -300,7 +301,7 @@ func (s *scene) compareClients(viewer *person, view map[presence.PublicID]bool) 
 		for _, fault := range c.faults {
 			s.fail("%s: client: %s", viewer.public, fault)
 		}
-		if viewer.located && len(c.view) != len(view) {
+		if s.shown(viewer, s.now()).located && len(c.view) != len(view) {
 			s.fail("%s: client shows %d friends, the view has %d", viewer.public, len(c.view), len(view))
 		}
 		for name := range c.view {
@@ -343,7 +344,7 @@ func (s *scene) watch(from actors.Address, e *actors.Effect) {
 
 func (s *scene) watchTold(from, to *person, told *protocol.Told) {
 	onGrid := told.At == presence.AreaGrid.Snap(told.At) && told.Position.At == presence.AreaGrid.Snap(told.Position.At)
-	coarse := s.cfg.Far && told.Position.Coarse() && int(told.Position.Accuracy)%1000 == 0
+	coarse := told.Position.Coarse() && int(told.Position.Accuracy)%1000 == 0
 	if told.Position.Precision == presence.Area && (!onGrid || presence.IsSet(told.Position.Speed) || presence.IsSet(told.Position.Heading) || presence.IsSet(told.Position.Accuracy) && !coarse) {
 		s.fail("%s tells %s more than an area", from.public, to.public)
 	}

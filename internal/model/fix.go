@@ -38,7 +38,7 @@ const Ahead = presence.Millis(60_000)
 // FarAhead reports whether f is from later than Ahead, by its device.
 func (f *Fix) FarAhead() bool { return f.Sent > f.TS }
 
-// Coarse reports whether f is too inaccurate to decide who is near.
+// Coarse reports whether f is less accurate than presence.CoarseAccuracy.
 func (f *Fix) Coarse() bool { return f.Accuracy > presence.CoarseAccuracy }
 
 // MaxAccuracy is half the Earth's circumference in metres: a fix this inaccurate says

@@ -119,8 +119,8 @@ func (p *whyPair) expected(v, u *whyUser) string {
 		{"offline", u.socket == nil},
 		{"no_fix", !u.fixed},
 		{"stale", u.stale},
-		{"inaccurate", u.coarse || v.coarse},
 		{"too_far", math.Abs(u.metres-v.metres) > 9000},
+		{"inaccurate", u.coarse || v.coarse},
 	} {
 		if c.applies {
 			return c.reason
@@ -152,7 +152,7 @@ func (p *whyPair) check(step string) {
 func (p *whyPair) report(u *whyUser, metres float64, coarse bool) {
 	fix := p.tw.ago(0, metres)
 	if fix["type"] = "fix"; coarse {
-		fix["acc"] = 3000
+		fix["acc"] = 14_000 // more than the radius
 	}
 	u.socket.send(fix)
 	u.socket.await("ack", nil)

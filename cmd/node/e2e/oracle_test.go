@@ -65,8 +65,8 @@ type moment struct {
 }
 
 // rules are the rules of the view, in plain words: a friend is in the view from
-// radius on, until beyond exit or silent for stale seconds; a fix less accurate
-// than coarse moves nobody in or out.
+// radius on, until beyond exit or silent for stale seconds. A fix less accurate
+// than coarse must be within the radius by its accuracy, and may be beyond it by 2 km at most.
 type rules struct{ radius, stale float64 }
 
 const coarse = 1000 // metres
@@ -77,6 +77,7 @@ func (r rules) exit() float64 { return max(1.05*r.radius, r.radius+50) }
 func (r rules) predict(samples []sample) []moment {
 	type place struct {
 		lat, lng, heard float64
+		uncertainty     float64
 		located, stale  bool
 		fix             int
 	}
@@ -90,9 +91,10 @@ func (r rules) predict(samples []sample) []moment {
 		v, f, key := now[viewer], now[friend], [2]string{viewer, friend}
 		in := v.located && f.located && !f.stale
 		if in {
-			limit := r.radius
+			uncertainty := math.Hypot(v.uncertainty, f.uncertainty)
+			limit := r.radius - uncertainty
 			if inView[key] {
-				limit = r.exit()
+				limit = max(r.exit(), r.radius+min(uncertainty, 2000))
 			}
 			in = haversine(v.lat, v.lng, f.lat, f.lng) <= limit
 		}
@@ -139,8 +141,9 @@ func (r rules) predict(samples []sample) []moment {
 		}
 		m.back = p.stale
 		p.heard, p.stale, p.fix = s.t, false, i
-		if s.acc <= coarse {
-			p.lat, p.lng, p.located = s.lat, s.lng, true
+		p.lat, p.lng, p.located, p.uncertainty = s.lat, s.lng, true, 0
+		if s.acc > coarse {
+			p.uncertainty = s.acc
 		}
 		for _, u := range order {
 			if u != s.user {

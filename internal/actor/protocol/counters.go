@@ -23,7 +23,7 @@ const (
 	FixLate                        // fixes older than the user's current one: history only
 	FixDuplicate                   // fixes seen before
 	FixHeld                        // fixes too far from the last, or too rough, to be shown at once
-	FixCoarse                      // fixes too inaccurate to decide who is near
+	FixCoarse                      // fixes less accurate than presence.CoarseAccuracy
 	FixFuture                      // fixes ahead of the server's clock, taken at its time
 	ToldLate                       // things told that were older than what is known
 	ToldUnknown                    // things told by somebody who is not a friend

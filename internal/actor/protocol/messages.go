@@ -163,7 +163,7 @@ type Told struct {
 	Radius      float32            // the sender's exit radius, metres
 	Heard       presence.Millis    // when the sender last reported, by its server's clock
 	At          geo.Point          // AtPosition: what decides who is near, as precise as shared
-	Position    *presence.Position // AtPosition: what to show; an inaccurate fix moves it and not At
+	Position    *presence.Position // AtPosition: what to show, and how uncertain At is
 }
 
 func (t *Told) String() string {

@@ -199,19 +199,32 @@ func absent(mode presence.Mode, v, u *party, l link) (reason, because string) {
 		return "no_fix", u.name + " is online, but has sent no position"
 	case u.State == presence.Stale, area && u.Area.Heard != 0 && u.Area.State == presence.Stale:
 		return "stale", "the latest position of " + u.name + " is too old (presence.stale_after)"
-	case u.Fix.Coarse || v.Fix.Coarse:
-		return "inaccurate", "the position of " + either(u.Fix.Coarse, u, v).name + " is too inaccurate to decide who is near"
 	case l.state == linkBroken:
 		return "no_link", fmt.Sprintf("their nodes, %s and %s, have no working link (see kith status)", l.nodes[0], l.nodes[1])
 	case v.Resuming, len(v.side.Friends) == 0, v.side.Friends[0].Standing == user.StandsUnknown:
 		return "", ""
 	}
 	// The viewer's actor has compared the two positions, and has had the user's latest unless the link is broken.
+	if v.side.Friends[0].Uncertain {
+		return "inaccurate", inaccurate(v, u, area)
+	}
 	standing := v.side.Friends[0].Standing
 	if outside := standing == user.StandsFar || standing == user.StandsInRange; outside && l.state == linkWorks {
 		return "too_far", fmt.Sprintf("%s is outside the viewer's radius of %.3g km", either(area, "the area that "+u.name+" shares", u.name), v.Radius/1000)
 	}
 	return "unknown", "of a cause that is unknown; try again, and see kith status"
+}
+
+// inaccurate says whose uncertainty keeps a user who seems to be within the radius out of the view.
+func inaccurate(v, u *party, area bool) string {
+	const effect = " too inaccurate to place them clearly within the viewer's radius"
+	switch {
+	case u.Fix.Coarse && v.Fix.Coarse:
+		return "the positions of both are" + effect
+	case v.Fix.Coarse:
+		return "the position of " + v.name + " is" + effect
+	}
+	return either(area, "the area that "+u.name+" shares", "the position of "+u.name) + " is" + effect
 }
 
 func held(p *party) string {

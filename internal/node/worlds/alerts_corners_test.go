@@ -86,6 +86,26 @@ func TestAlerts_ChangingTheRadiusBringsNobodyNear(t *testing.T) {
 	assert.Empty(t, w.pushedTo(ann))
 }
 
+func TestAlerts_ApproximateLocationsComeNearOnlyClearly(t *testing.T) {
+	t.Parallel()
+	w, ann, bob := annAndBob(t)
+	w.choose(ann, model.AlertChoice{Friend: bob.name, Near: true})
+	visit := func(km float64) string {
+		w.stay(ann, 0)
+		for range 2 { // the second fix confirms a jump
+			w.RunFor(time.Second)
+			bob.seq++
+			w.report(bob, model.Fix{At: geo.Offset(lastHome, km*1000, 0), Seq: bob.seq, TS: w.now(), Accuracy: 2000})
+		}
+		return w.pushedTo(ann)
+	}
+	assert.Empty(t, visit(40)+visit(7))
+	assert.Equal(t, "near true", visit(0.42))
+	assert.Empty(t, visit(9.9)+visit(5), "at the edge")
+	assert.Empty(t, visit(40))
+	assert.Equal(t, "near true", visit(5))
+}
+
 func TestAlerts_ADepartureCanBeginASession(t *testing.T) {
 	t.Parallel()
 	for _, how := range []string{"control", "hid for a minute", "timed share replaced", "new friend"} {

@@ -6,7 +6,7 @@ import (
 	"maps"
 )
 
-// FarFriend is a friend who is not in View: beyond the radius, with only inaccurate fixes (see
+// FarFriend is a friend who is not in View: beyond the radius, not clearly within it (see
 // Accuracy), or Offline. Entered is never set.
 type FarFriend struct {
 	Friend

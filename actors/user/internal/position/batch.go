@@ -122,7 +122,7 @@ func (d *Device) learnInterval(now, every presence.Millis, overHTTP bool) {
 }
 
 // betterThan returns a fix that counts although it is older than newest, or nil: a good
-// one that may defer it, or a precise one if newest cannot decide who is near.
+// one that may defer it, or a precise one if newest cannot decide a cell.
 func (c *Context) betterThan(newest *model.Fix, backlog []model.Fix) *model.Fix {
 	if !rough(newest) {
 		return nil
