@@ -4,8 +4,8 @@
 //
 // How it works. A Population is made from a seed (people.go, graph.go). Each
 // person walks, drives, rides or stays (walk.go), and a phone reports that with
-// jitter, a battery, and now and then a fix that is late, coarse or sent twice
-// (phone.go). All of them are moved by one schedule (schedule.go) through
+// jitter, a battery, and now and then a fix that is late, coarse or sent twice. Some
+// phones give only approximate locations (phone.go). All of them are moved by one schedule (schedule.go) through
 // clients of sdk/go, whose line can be cut or frozen (line.go), or through
 // tracking apps (tracker.go). The oracle keeps
 // what each person reported (track.go) and judges by brute force (oracle.go,
@@ -15,7 +15,8 @@
 // The oracle checks views while people move. Checking only at rest would miss transient errors, and
 // asking the node for positions would compare it with itself. It considers every position that the
 // node may have had during a window of time. A friend must be shown if all pairs of those positions
-// are within the radius, and must not be if all are beyond the exit radius. The window is --tolerance,
+// are clearly within the radius, must not be if all are clearly beyond it, and must neither enter
+// nor leave in between (nearness.go). The window is --tolerance,
 // extended on a busy machine so that a stall is not an error. Shorter errors go unnoticed.
 // twin_test.go tests the oracle against deliberately wrong servers.
 //

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"math"
 	"sync"
 	"time"
 )
@@ -61,8 +60,8 @@ type oracle struct {
 
 	// Of the judge alone.
 	going []map[verdict]suspicion // by viewer
-	mine  []vector
-	other []vector
+	mine  []estimate
+	other []estimate
 	view  map[int32]seen
 }
 
@@ -149,10 +148,9 @@ func (o *oracle) judge(a int32, view map[int32]seen, now time.Duration, rest boo
 		clear(o.going[a])
 		return
 	}
-	inner, outer := chordOf(radius-slop), chordOf(exit+slop)
 	for _, b := range o.people.People[a].Friends {
 		item, in := view[b]
-		found, why, pairs := o.judgeFriend(b, item, in, inner, outer, before)
+		found, why, pairs := o.judgeFriend(b, item, in, radius, exit, before)
 		o.judged(pairs)
 		for k := range kinds {
 			v := verdict{b, k}
@@ -175,7 +173,7 @@ func (o *oracle) judge(a int32, view map[int32]seen, now time.Duration, rest boo
 
 // judgeFriend judges what the person at o.mine sees of friend b; kinds = nothing
 // is wrong. pairs is 0 if it cannot be said.
-func (o *oracle) judgeFriend(b int32, item seen, in bool, inner, outer float64, before time.Duration) (k kind, why string, pairs int) {
+func (o *oracle) judgeFriend(b int32, item seen, in bool, radius, exit float64, before time.Duration) (k kind, why string, pairs int) {
 	t := o.tracks[b]
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -192,31 +190,19 @@ func (o *oracle) judgeFriend(b int32, item seen, in bool, inner, outer float64, 
 		return kinds, "", 0
 	}
 	o.other = t.possible(before, o.other[:0])
-	nearest, farthest := reach(o.mine, o.other)
+	surely := nearnessOf(o.mine, o.other, radius, exit)
 	switch {
-	case !in && farthest <= inner:
+	case !in && surely.within:
 		return missing, "is in range but not shown", 1
-	case !in || nearest > outer:
+	case !in || surely.beyond:
 		if in {
 			return ghost, "is too far away", 1
 		}
 		return kinds, "", 1
-	case farthest <= inner:
+	case surely.within:
 		if i, known := t.find(item.ts, item.at, o.began); known && i < t.settled(before, moving) {
 			return wrong, "is shown at an outdated position", 1
 		}
 	}
 	return kinds, "", 1
-}
-
-// reach is the least and the most chord2 between points of two lists.
-func reach(a, b []vector) (nearest, farthest float64) {
-	nearest = math.Inf(1)
-	for i := range a {
-		for j := range b {
-			c := chord2(&a[i], &b[j])
-			nearest, farthest = min(nearest, c), max(farthest, c)
-		}
-	}
-	return nearest, farthest
 }

@@ -68,6 +68,8 @@ func TestOracle_FindsEachLie(t *testing.T) {
 	for lie, want := range map[string]string{
 		"hides":               "missing: is in range but not shown",
 		"keeps the far":       "ghost: is too far away",
+		"enters on a guess":   "ghost: enters without being clearly within the radius",
+		"leaves on a guess":   "wrong: is reported as away but is in range",
 		"keeps the gone":      "ghost: is offline",
 		"moves":               "wrong: is shown at a position that was never reported",
 		"stretches":           "wrong: is shown at the wrong distance",

@@ -136,9 +136,6 @@ func TestM4_SphereAgreesWithGeo(t *testing.T) {
 		va, vb := a.vector(), b.vector()
 		d := geo.Distance(ga, gb)
 		require.InDelta(t, d, metres(&va, &vb), 0.002)
-		if limit := rapid.Float64Range(0, 100_000).Draw(t, "limit"); math.Abs(d-limit) > 0.01 {
-			require.Equal(t, d > limit, chord2(&va, &vb) > chordOf(limit))
-		}
 		if d > 10 && math.Abs(lat) < 89.9 {
 			turn := math.Abs(math.Mod(geo.Bearing(ga, gb)-bearing(&va, &vb)+540, 360) - 180)
 			require.Less(t, turn, 0.01)

@@ -213,8 +213,10 @@ func (p *person) report(now time.Duration) (twice bool) {
 		return false
 	}
 	is := live
+	if r.waits {
+		is = deferrable
+	}
 	if r.coarse {
-		is = coarse
 		s.tally.coarse.Add(1)
 	}
 	p.send(r.fix, is, now)
@@ -237,7 +239,11 @@ func (p *person) send(f kith.Fix, is standing, now time.Duration) {
 		return
 	}
 	p.sim.tally.fixes.Add(1)
-	p.track.report(mark{seq: seq, ts: f.TS, at: spotAt(f.Lat, f.Lng), is: is, sent: now})
+	m := mark{seq: seq, ts: f.TS, at: spotAt(f.Lat, f.Lng), is: is, sent: now}
+	if f.Accuracy != nil && *f.Accuracy > coarseFrom {
+		m.uncertainty = *f.Accuracy
+	}
+	p.track.report(m)
 }
 
 // queue returns the sequence number of a fix, or 0 if the client leaves it out.

@@ -17,8 +17,10 @@ type viewer struct {
 	quiet  time.Duration // since when this person has neither connected nor reported
 	before time.Duration // since when what was sent may be under way
 	wait   time.Duration
-	mine   []vector
-	other  []vector
+	radius float64 // metres
+	exit   float64 // metres
+	mine   []estimate
+	other  []estimate
 }
 
 func newViewer(o *oracle, person int32) *viewer {
@@ -38,7 +40,8 @@ func (v *viewer) receive(m kith.Friends, now time.Duration, push func(time.Durat
 	if t.settled(now-v.wait, moving) >= 0 { // else it may be where it was before the run
 		v.mine = t.possible(v.before, v.mine)
 	}
-	radius, exit, unsure := t.radius, t.exit, t.unsure
+	unsure := t.unsure
+	v.radius, v.exit = t.radius, t.exit
 	v.quiet = t.since
 	if t.n > 0 {
 		v.quiet = max(v.quiet, t.at(t.n-1).sent)
@@ -49,12 +52,12 @@ func (v *viewer) receive(m kith.Friends, now time.Duration, push func(time.Durat
 	}
 	for i := range m.Gone {
 		if b, ok := v.friend(m.Gone[i].User, now); ok && !unsure {
-			v.gone(b, m.Gone[i].Reason, radius, now)
+			v.gone(b, m.Gone[i].Reason, now)
 		}
 	}
 	for i := range m.Near {
 		if b, ok := v.friend(m.Near[i].User, now); ok {
-			v.near(b, &m.Near[i], exit, now, push)
+			v.near(b, &m.Near[i], m.Full, now, push)
 		}
 	}
 }
@@ -77,7 +80,7 @@ func (v *viewer) friend(name string, now time.Duration) (int32, bool) {
 
 // near checks what is shown of a friend: a position that the friend reported
 // and nothing older than before, at the right distance, not beyond the radius.
-func (v *viewer) near(b int32, f *kith.Friend, exit float64, now time.Duration, push func(time.Duration)) {
+func (v *viewer) near(b int32, f *kith.Friend, full bool, now time.Duration, push func(time.Duration)) {
 	o := v.oracle
 	at := spotAt(f.Lat, f.Lng)
 	t := o.tracks[b]
@@ -90,6 +93,10 @@ func (v *viewer) near(b int32, f *kith.Friend, exit float64, now time.Duration, 
 	atOnce := m.socket != 0 && m.socket == t.socket // else it may have waited for a connection
 	t.mu.Unlock()
 	last, before := v.last[b]
+	var surely nearness
+	if len(v.mine) > 0 {
+		surely = nearnessOf(v.mine, []estimate{m.estimate}, v.radius, v.exit)
+	}
 	switch {
 	case i < 0 && known:
 		o.fault(wrong, "is shown at a position that was never reported", v.person, f.User, now)
@@ -103,8 +110,10 @@ func (v *viewer) near(b int32, f *kith.Friend, exit float64, now time.Duration, 
 		o.fault(wrong, "moved back to an earlier position", v.person, f.User, now)
 	case !v.distance(&m.vector, f):
 		o.fault(wrong, "is shown at the wrong distance", v.person, f.User, now)
-	case m.is == live && f.DistanceM > exit+slop:
+	case surely.beyond, f.DistanceM > max(v.exit, v.radius+maxExtension)+slop:
 		o.fault(ghost, "is shown beyond the radius", v.person, f.User, now)
+	case surely.waits && f.Entered && !full:
+		o.fault(ghost, "enters without being clearly within the radius", v.person, f.User, now)
 	}
 	// A friend may enter because the viewer moved.
 	caused := before && i > last && !f.Entered || f.Entered && m.sent > v.quiet
@@ -118,12 +127,12 @@ func (v *viewer) near(b int32, f *kith.Friend, exit float64, now time.Duration, 
 // somewhere that the viewer may be.
 func (v *viewer) distance(at *vector, f *kith.Friend) bool {
 	for i := range v.mine {
-		d := metres(&v.mine[i], at)
+		d := metres(&v.mine[i].vector, at)
 		if math.Abs(d-f.DistanceM) > slop+1e-6*d {
 			continue
 		}
 		// Rounding moves a direction the more, the nearer a friend is.
-		turn := math.Abs(math.Mod(bearing(&v.mine[i], at)-f.Bearing+540, 360) - 180)
+		turn := math.Abs(math.Mod(bearing(&v.mine[i].vector, at)-f.Bearing+540, 360) - 180)
 		if turn <= 0.1+degreesOf(slop, d) {
 			return true
 		}
@@ -141,7 +150,7 @@ func degreesOf(step, distance float64) float64 {
 }
 
 // gone checks the reason for which a friend leaves the view.
-func (v *viewer) gone(b int32, reason string, radius float64, now time.Duration) {
+func (v *viewer) gone(b int32, reason string, now time.Duration) {
 	o := v.oracle
 	before := v.before
 	t := o.tracks[b]
@@ -154,7 +163,7 @@ func (v *viewer) gone(b int32, reason string, radius float64, now time.Duration)
 	name := o.people.People[b].Name
 	switch reason {
 	case "away":
-		if _, farthest := reach(v.mine, v.other); sure && len(v.mine) > 0 && farthest < chordOf(radius-slop) {
+		if sure && len(v.mine) > 0 && nearnessOf(v.mine, v.other, v.radius, v.exit).stays {
 			o.fault(wrong, "is reported as away but is in range", v.person, name, now)
 		}
 	case "offline":

@@ -94,6 +94,7 @@ func (c *Config) Validate() error {
 	share("the share of duplicates", c.Flaws.Duplicates)
 	share("the share of late fixes", c.Flaws.Late)
 	share("the share of coarse fixes", c.Flaws.Coarse)
+	share("the share of phones with approximate location", c.Flaws.Approximate)
 	return errors.Join(faults...)
 }
 

@@ -41,12 +41,6 @@ func chord2(a, b *vector) float64 {
 	return x*x + y*y + z*z
 }
 
-// chordOf is chord2 for two points that are so many metres apart.
-func chordOf(metres float64) float64 {
-	half := math.Sin(min(metres/earth, math.Pi) / 2)
-	return 4 * half * half
-}
-
 // metres between two points along the great circle.
 func metres(a, b *vector) float64 {
 	return 2 * earth * math.Asin(min(math.Sqrt(chord2(a, b))/2, 1))

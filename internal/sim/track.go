@@ -12,18 +12,18 @@ const marksKept = 48
 type standing uint8
 
 const (
-	live   standing = iota // it counts
-	coarse                 // it may be shown, and moves nobody in or out
-	late                   // older than one before it: it is never shown
-	limbo                  // it may come to be shown, or not
+	live       standing = iota // it counts
+	deferrable                 // it counts unless it agrees with a precise one before it
+	late                       // older than one before it: it is never shown
+	limbo                      // it may come to be shown, or not
 )
 
 // mark is one fix that a person reported. Times count from the start of the run.
 type mark struct {
-	seq    uint64
-	ts     int64 // unix milliseconds
-	at     spot
-	vector vector
+	seq uint64
+	ts  int64 // unix milliseconds
+	at  spot
+	estimate
 	is     standing
 	sent   time.Duration
 	acked  time.Duration // 0 = not yet
@@ -172,10 +172,10 @@ func (t *track) settled(before time.Duration, kind func(standing) bool) int {
 
 // possible appends where the server may have had this person at any time since
 // before: at the last mark that it had taken in then, or at any later one.
-func (t *track) possible(before time.Duration, to []vector) []vector {
+func (t *track) possible(before time.Duration, to []estimate) []estimate {
 	for i := max(t.settled(before, moving), t.first()); i < t.n; i++ {
-		if m := t.at(i); moving(m.is) || m.is == limbo {
-			to = append(to, m.vector)
+		if m := t.at(i); m.is != late {
+			to = append(to, m.estimate)
 		}
 	}
 	return to

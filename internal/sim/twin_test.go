@@ -2,6 +2,7 @@ package sim
 
 import (
 	"container/heap"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -48,11 +49,12 @@ type twinPerson struct {
 }
 
 const (
-	twinRadius = 1000.0
-	twinExit   = 1050.0
-	twinWait   = 2 * time.Second // the oracle's tolerance
-	twinGrace  = 5 * time.Second
-	twinStale  = time.Minute
+	twinRadius      = 1000.0
+	twinExit        = 1050.0
+	twinUncertainty = 500.0           // of the first person, half of the time
+	twinWait        = 2 * time.Second // the oracle's tolerance
+	twinGrace       = 5 * time.Second
+	twinStale       = time.Minute
 )
 
 type event struct {
@@ -184,7 +186,11 @@ func (w *twin) forget(i int32) {
 func (w *twin) report(i int32) {
 	p, t := w.people[i], w.oracle.tracks[i]
 	at := spotAt(offset(52, 13, 700*w.random.NormFloat64(), 700*w.random.NormFloat64()))
-	t.report(mark{seq: uint64(t.n + 1), ts: w.now.Milliseconds()*10 + int64(t.n), at: at, is: live, sent: w.now})
+	m := mark{seq: uint64(t.n + 1), ts: w.now.Milliseconds()*10 + int64(t.n), at: at, is: live, sent: w.now}
+	if approximate := i == 0 && w.now/(30*time.Second)%2 == 1; approximate {
+		m.uncertainty = twinUncertainty
+	}
+	t.report(m)
 	p.unsent = append(p.unsent, t.n-1)
 	if p.open {
 		w.deliver(i, t.n-1)
@@ -231,9 +237,17 @@ func (w *twin) look(a, b int32, refresh bool) {
 	if p.at == nil || q.at == nil {
 		return
 	}
-	limit := twinRadius
+	uncertainty := math.Hypot(p.mark.uncertainty, q.mark.uncertainty)
+	enters, leaves := twinRadius-uncertainty, max(twinExit, twinRadius+uncertainty)
+	switch w.lie {
+	case "enters on a guess":
+		enters = twinRadius
+	case "leaves on a guess":
+		leaves = twinExit
+	}
+	limit := enters
 	if p.near[b] {
-		limit = twinExit
+		limit = leaves
 	}
 	in := geo.Distance(*p.at, *q.at) <= limit
 	entered := in && !p.near[b]

@@ -96,3 +96,25 @@ func TestPhone_Reports(t *testing.T) {
 	require.InDelta(t, 0.1, share("coarse"), 0.03)
 	require.Positive(t, n["still"])
 }
+
+func TestPhone_ApproximateLocation(t *testing.T) {
+	random, always, switching := rand.New(rand.NewPCG(3, 3)), 0, 0
+	for range 400 {
+		p, coarse := newPhone(newWay(walking, 52.5, 13.4, random), Flaws{Approximate: 0.5}, random), map[bool]int{}
+		for i := range 300 {
+			if r := p.next(1_700_000_000_000+int64(i)*30_000, 30, i == 0); !r.still {
+				coarse[r.coarse]++
+				require.Equal(t, r.coarse, *r.fix.Accuracy > coarseFrom)
+				require.False(t, r.waits && coarse[false] == 0, "only a precise fix defers a coarse one")
+			}
+		}
+		switch {
+		case coarse[false] == 0:
+			always++
+		case coarse[true] > 0:
+			switching++
+		}
+	}
+	require.InDelta(t, 100, always, 30)
+	require.InDelta(t, 100, switching, 30)
+}

@@ -33,17 +33,18 @@ type simCommand struct {
 	Graph    string  `group:"People" placeholder:"FILE.csv" help:"Read friendships from a file, one pair of ids per line, instead of generating them."`
 	Prefix   string  `group:"People" placeholder:"TEXT" help:"Prefix of all user ids; by default derived from the population's settings."`
 
-	Interval   time.Duration `default:"30s" group:"Behaviour" help:"Time between a user's reports."`
-	TimeScale  float64       `default:"1" group:"Behaviour" help:"Speed-up factor for movement, reports and network dropouts."`
-	Mix        string        `default:"still=40,walk=35,drive=20,train=5" group:"Behaviour" help:"Proportions of users who stay still, walk, drive and take trains."`
-	Dropouts   float64       `default:"6" group:"Behaviour" help:"Network dropouts per user per hour."`
-	Background float64       `default:"0" group:"Behaviour" help:"Share of time with the map closed, 0 to 1. Above 0, clients also report rarely at rest."`
-	Duplicates float64       `default:"0.03" group:"Behaviour" help:"Fraction of fixes that are sent twice."`
-	Late       float64       `default:"0.03" group:"Behaviour" help:"Fraction of fixes that are followed by an older one."`
-	Coarse     float64       `default:"0.01" group:"Behaviour" help:"Fraction of fixes with an accuracy worse than 1 km."`
-	Joins      float64       `default:"100" group:"Behaviour" help:"New connections per second."`
-	Strangers  float64       `group:"Behaviour" placeholder:"SHARE" help:"Fraction of users who are visible to nearby strangers, 0 to 1."`
-	Radius     float64       `group:"Behaviour" placeholder:"M" help:"Radius that each user requests, in metres; by default the node's."`
+	Interval    time.Duration `default:"30s" group:"Behaviour" help:"Time between a user's reports."`
+	TimeScale   float64       `default:"1" group:"Behaviour" help:"Speed-up factor for movement, reports and network dropouts."`
+	Mix         string        `default:"still=40,walk=35,drive=20,train=5" group:"Behaviour" help:"Proportions of users who stay still, walk, drive and take trains."`
+	Dropouts    float64       `default:"6" group:"Behaviour" help:"Network dropouts per user per hour."`
+	Background  float64       `default:"0" group:"Behaviour" help:"Share of time with the map closed, 0 to 1. Above 0, clients also report rarely at rest."`
+	Duplicates  float64       `default:"0.03" group:"Behaviour" help:"Fraction of fixes that are sent twice."`
+	Late        float64       `default:"0.03" group:"Behaviour" help:"Fraction of fixes that are followed by an older one."`
+	Coarse      float64       `default:"0.01" group:"Behaviour" help:"Fraction of fixes with an accuracy worse than 1 km."`
+	Approximate float64       `default:"0.1" group:"Behaviour" help:"Fraction of phones that give only approximate locations, always or at times."`
+	Joins       float64       `default:"100" group:"Behaviour" help:"New connections per second."`
+	Strangers   float64       `group:"Behaviour" placeholder:"SHARE" help:"Fraction of users who are visible to nearby strangers, 0 to 1."`
+	Radius      float64       `group:"Behaviour" placeholder:"M" help:"Radius that each user requests, in metres; by default the node's."`
 
 	Tolerance time.Duration `default:"3s" group:"Behaviour" help:"Allowed delivery delay; raised to twice the worst delay of the last minute if that is longer."`
 
@@ -185,7 +186,7 @@ func (cmd *simCommand) config(cfg *config.Config, auth *edge.Auth, people *sim.P
 	mix, err := sim.ParseMix(cmd.Mix)
 	run := sim.Config{
 		URL: url, People: people, Seed: cmd.Seed, For: cmd.For, Interval: cmd.Interval, TimeScale: cmd.TimeScale, Joins: cmd.Joins,
-		Mix: mix, Flaws: sim.Flaws{Duplicates: cmd.Duplicates, Late: cmd.Late, Coarse: cmd.Coarse}, Dropouts: cmd.Dropouts, Background: cmd.Background, Radius: cmd.Radius,
+		Mix: mix, Flaws: sim.Flaws{Duplicates: cmd.Duplicates, Late: cmd.Late, Coarse: cmd.Coarse, Approximate: cmd.Approximate}, Dropouts: cmd.Dropouts, Background: cmd.Background, Radius: cmd.Radius,
 		Judge: true, Tolerance: cmd.Tolerance, Grace: cfg.Presence.OfflineGrace, Stale: cfg.Presence.StaleAfter,
 		Token: func(user string) (string, error) { return auth.Issue(presence.PublicID(user), simTTL, now()) },
 	}

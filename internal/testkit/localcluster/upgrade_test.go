@@ -80,7 +80,8 @@ func (c *Cluster) checkChanges(t *testing.T, name string, a, b *Node) {
 func (c *Cluster) simulate(t *testing.T, binary string) (stop func()) {
 	k := c.kith()
 	k.Binary = binary
-	cmd := k.Command(t.Context(), "sim", "--url", c.SocketURL(), "--city", "Berlin", "--users", "100", "--interval", "5s")
+	// The last release has another rule for coarse fixes, and the oracle knows only this one's.
+	cmd := k.Command(t.Context(), "sim", "--url", c.SocketURL(), "--city", "Berlin", "--users", "100", "--interval", "5s", "--coarse", "0", "--approximate", "0")
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	require.NoError(t, cmd.Start())

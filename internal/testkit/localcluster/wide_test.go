@@ -81,6 +81,9 @@ func startWide(t *testing.T, release string, opt Options) *wide {
 	cfg := sim.Default()
 	cfg.URL, cfg.Token, cfg.People = w.SocketURL(), w.Token, &sim.Population{People: people}
 	cfg.Trackers, cfg.Dropouts = 1.0/3, 0
+	if release != "" { // it has another rule for coarse fixes, and the oracle knows only this tree's
+		cfg.Flaws.Coarse, cfg.Flaws.Approximate = 0, 0
+	}
 	cfg.Strangers = func(user string) (string, bool) { return user, true }
 	var err error
 	w.sim, err = sim.New(cfg)
