@@ -150,7 +150,7 @@ bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=
 
 # AT=commit names another version of Kith. A target that compares two versions uses the last release
 # without it; any other target then measures this tree.
-LAST_RELEASE := 972a3b0b
+LAST_RELEASE := e6275f1a
 # $(call build-at,PACKAGES) builds them at that commit, into the directory in the shell variable at.
 build-at = at=$$(GO='$(GO)' sh scripts/build-at.sh '$(OUT)' '$(or $(AT),$(LAST_RELEASE))' $1)
 # $(call run-at,NAME) runs bench/NAME.

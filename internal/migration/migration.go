@@ -28,7 +28,7 @@ type Release int
 
 const (
 	// Current is the release of this tree.
-	Current Release = 12
+	Current Release = 13
 	// lastUndeclared is the last release that neither declares nor reads what a schema needs.
 	lastUndeclared Release = 5
 )

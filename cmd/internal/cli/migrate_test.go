@@ -84,7 +84,7 @@ func TestO2_NoCommandMigratesTheDatabaseOfUnsupportedNodes(t *testing.T) {
 		sh(1, command, "nodes of an earlier release use")
 	}
 	sh(0, "kith migrate --dry-run", `(?s)store: schema 10, .*00011_offers.*history: schema 1, .*00002_owner`)
-	sh(1, "kith migrate", `not migrated: upgrade all nodes to Kith 0.11 first, or stop all of them`)
+	sh(1, "kith migrate", `not migrated: upgrade all nodes to Kith 0.12 first, or stop all of them`)
 	sh(0, "kith migrate --dry-run", `store: schema 10, `)
 
 	pgtest.Exec(t, address, "UPDATE lease SET expires = extract(epoch FROM now()) * 1000 + 1000") // the nodes have just stopped

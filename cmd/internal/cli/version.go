@@ -10,7 +10,7 @@ import (
 
 // release is the number of this tree. docs/upgrading.md lists those of past releases.
 // Its major and minor number are also migration.Current.
-const release = "0.12-dev"
+const release = "0.13-dev"
 
 // Build is what the linker has set; both fields may be empty.
 type Build struct {

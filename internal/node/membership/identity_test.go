@@ -15,12 +15,12 @@ func TestANodeJoinsOnlyAdjacentReleases(t *testing.T) {
 	settings, err := json.Marshal(self.Settings)
 	require.NoError(t, err)
 	for fields, want := range map[string]string{
-		`"PushKey":"k"`: "node n2 runs Kith 0.10 or earlier; upgrade all nodes to Kith 0.11 first, or stop all of them before you start 0.12",
-		`"Release":10`:  "node n2 runs Kith 0.10 or earlier; upgrade all nodes to Kith 0.11 first, or stop all of them before you start 0.12",
-		`"Release":11`:  "",
+		`"PushKey":"k"`: "node n2 runs Kith 0.11 or earlier; upgrade all nodes to Kith 0.12 first, or stop all of them before you start 0.13",
+		`"Release":11`:  "node n2 runs Kith 0.11 or earlier; upgrade all nodes to Kith 0.12 first, or stop all of them before you start 0.13",
 		`"Release":12`:  "",
 		`"Release":13`:  "",
-		`"Release":14`:  "node n2 runs Kith 0.14, and this program is 0.12; use 0.13 or later on this node",
+		`"Release":14`:  "",
+		`"Release":15`:  "node n2 runs Kith 0.15, and this program is 0.13; use 0.14 or later on this node",
 	} {
 		var other Identity
 		require.NoError(t, json.Unmarshal([]byte(`{"Name":"n2","Database":"01","Settings":`+string(settings)+`,`+fields+`}`), &other))

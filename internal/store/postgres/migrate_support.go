@@ -15,7 +15,7 @@ var ErrOldNodes = errors.New("nodes of an unsupported release use the database")
 
 const (
 	// previousVersion is the version of the store in the release before migration.Current.
-	previousVersion = 39
+	previousVersion = 46
 	// leaseVersion is the first version in which nodes hold the lease "deployment".
 	leaseVersion = 2
 	// leaseExpiry is how long that lease outlasts its nodes, with a margin.

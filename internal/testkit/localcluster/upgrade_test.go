@@ -23,7 +23,7 @@ import (
 )
 
 // The commits of the last release, and of the one before it.
-const lastRelease, unsupportedRelease = "972a3b0b", "d953c11b"
+const lastRelease, unsupportedRelease = "e6275f1a", "972a3b0b"
 
 // TestFault_RollingUpgrade replaces the nodes of the last release one at a time, and then goes back
 // in the same way. A crowd and kith sim report all the time, and users block and hide at every node.
@@ -110,7 +110,7 @@ func TestFault_RollingUpgradeSkipsNoRelease(t *testing.T) {
 		stopNode(t, first)
 		schema := c.sql(t, "SELECT max(version_id) FROM kith_version")
 		c.opt.Binary = current
-		require.ErrorContains(t, first.Start(t.Context()), "upgrade all nodes to Kith 0.11 first, or stop all of them")
+		require.ErrorContains(t, first.Start(t.Context()), "upgrade all nodes to Kith 0.12 first, or stop all of them")
 		require.Equal(t, schema, c.sql(t, "SELECT max(version_id) FROM kith_version"))
 		c.opt.Binary = previous
 		require.NoError(t, first.Start(t.Context()))
@@ -126,8 +126,8 @@ func TestFault_RollingUpgradeSkipsNoRelease(t *testing.T) {
 
 	stopNode(t, first)
 	c.opt.Binary = oldest
-	// The refusal comes from the database if a migration needs 0.11, and otherwise from the other nodes.
-	require.Regexp(t, `use (Kith )?0\.11 or later`, first.Start(t.Context()))
+	// The refusal comes from the database if a migration needs 0.12, and otherwise from the other nodes.
+	require.Regexp(t, `use (Kith )?0\.12 or later`, first.Start(t.Context()))
 }
 
 func stopNode(t *testing.T, n *Node) {
