@@ -22,8 +22,8 @@ import (
 )
 
 var formats = []string{
-	"sqlite-2", "sqlite-12", "sqlite-14", "sqlite-21", "sqlite-24", "sqlite-30", "sqlite-36", "sqlite-40", "sqlite-40-0.9", "sqlite-44", "sqlite-48",
-	"postgres-2", "postgres-10", "postgres-13", "postgres-19", "postgres-25", "postgres-30", "postgres-31", "postgres-35", "postgres-39",
+	"sqlite-2", "sqlite-12", "sqlite-14", "sqlite-21", "sqlite-24", "sqlite-30", "sqlite-36", "sqlite-40", "sqlite-40-0.9", "sqlite-44", "sqlite-48", "sqlite-55",
+	"postgres-2", "postgres-10", "postgres-13", "postgres-19", "postgres-25", "postgres-30", "postgres-31", "postgres-35", "postgres-39", "postgres-46",
 }
 
 // recording is the content of NAME.json.

@@ -33,6 +33,7 @@
 //	0.9  774cd14  sqlite-40-0.9, postgres-31
 //	0.10 d953c11  sqlite-44, postgres-35
 //	0.11 972a3b0  sqlite-48, postgres-39
+//	0.12 e6275f1  sqlite-55, postgres-46
 //
 // NAME.db.gz is an SQLite file, NAME.sql.gz is a PostgreSQL dump, and the folder NAME holds the
 // objects of the archive. NAME.json has that binary's responses, push messages and webhook

@@ -30,7 +30,9 @@ func (s scooter) Step(_ time.Time, m actors.Message, _ *actors.Outbox) {
 }
 
 func TestDurableActorsKeepTheirStateDeadlineAndUsers(t *testing.T) {
-	for format, pendingErasure := range map[string]bool{"sqlite-44": false, "postgres-35": false, "sqlite-48": true, "postgres-39": true} {
+	for format, pendingErasure := range map[string]bool{
+		"sqlite-44": false, "postgres-35": false, "sqlite-48": true, "postgres-39": true, "sqlite-55": true, "postgres-46": true,
+	} {
 		t.Run(format, func(t *testing.T) {
 			recorded := load(t, format)
 			s := restore(t, format, recorded.Browser)

@@ -16,7 +16,10 @@ import (
 )
 
 // credentials are those that the release has issued.
-type credentials struct{ browser, app, invite, disconnected, ownInvite, memberInvite, link, pooled, attendee string }
+type credentials struct {
+	browser, app, invite, disconnected, ownInvite, memberInvite, link, pooled, attendee string
+	endings
+}
 
 var users = []presence.PublicID{"alice", "bob", "carol", "dave", "erin", "frank", "hugo"}
 
@@ -159,6 +162,7 @@ func (s *site) populate() (keys credentials) {
 	s.populateInviters(command)
 	s.awaitNoticedErasures()
 	s.populateWaitingSOS()
+	keys.endings = s.populateEndings(command)
 	send("", "PUT", "/v1/users/dave/suspension", "")
 	send("", "POST", "/v1/users/frank/disconnect", "")
 	return keys
@@ -270,6 +274,7 @@ func (s *site) populateGreetings() {
 	s.do(s.t, call{User: "nora", Method: "DELETE", Path: fmt.Sprint("/v1/me/greetings/", received["rosa"])})
 	s.do(s.t, call{User: "nora", Path: fmt.Sprint("/v1/strangers/", received["sven"], "/report"), Post: jsonf(`{"reason":"Spam Ä."}`)})
 	s.do(s.t, call{User: "nora", Path: fmt.Sprint("/v1/strangers/", listed, "/report"), Post: jsonf(`{"reason":"Rude too"}`)})
+	s.closeReport(find("rosa", "/v1/strangers", "near", "otto"))
 	s.do(s.t, call{User: "tara", Method: "DELETE", Path: "/v1/me/strangers"})
 }
 
@@ -310,7 +315,7 @@ func (s *site) interview(keys credentials) (calls []call) {
 	ask(call{User: "alice", Path: "/v1/ws", Post: jsonf(`{"type":"far","on":true}`), Frame: "far"}, "", "offline")
 	ask(call{Path: "inbox"}, "", "push place bob home arrived", "push sos bob true", "webhook place.arrived bob home", "webhook user.sos bob true",
 		"webhook friend.near alice bob", "webhook friend.near bob alice", "webhook friend.near bob hugo", "webhook friend.near hugo bob",
-		"webhook user.sos yves true")
+		"webhook user.sos yves true", "webhook user.sos finn true")
 	ask(call{User: "jack", Path: "/v1/ws", Post: jsonf(`{"type":"room","op":"join","room":"hike"}`), Frame: "room"}, "v peers", "See you", "46.2")
 	ask(call{User: "ivy", Path: "/v1/strangers"}, "v next status", "fair")
 	ask(call{User: "alice", Path: "/v1/me/arrivals?user=bob"}, "", "home")
@@ -333,6 +338,7 @@ func (s *site) interview(keys credentials) (calls []call) {
 	ask(call{User: "zoe", Path: "/v1/ws", Frame: "sos"}, "", "42.505") // a restart ends the wait
 
 	// The stored state also decides what happens next.
+	s.askAboutEndings(keys.endings, ask)
 	conversations := s.do(s.t, call{User: "otto", Path: "/v1/me/greetings"}).(map[string]any)["greetings"].([]any)
 	ask(call{User: "otto", Path: fmt.Sprint("/v1/me/greetings/", conversations[0].(map[string]any)["id"], "/reply"), Post: jsonf(`{"text":"On my way"}`)}, "")
 	ask(call{User: "nora", Path: "/v1/me/greetings"}, "ts expires", "On my way")
