@@ -79,7 +79,7 @@ func OpenMembers(cfg Config, changed func(*View), nudged func()) (*Members, erro
 		cfg: cfg, name: fmt.Sprintf("%s~%08x", cfg.Node, rand.Uint32()), changed: changed, nudged: nudged,
 		roster: roster{forget: cfg.Forget}, renewed: make(chan struct{}, 1), stood: make(chan struct{}, 1),
 		met: make(chan struct{}), joins: make(chan string, 16), nudges: make(chan struct{}, 1), done: make(chan struct{}),
-		nodes: map[string]memberlist.Node{}, accepts: map[string][]string{}, keys: keys, own: meta{Level: level, CellM: cfg.CellM, Kinds: newKindSet(cfg.Kinds)},
+		nodes: map[string]memberlist.Node{}, accepts: map[string][]string{}, keys: keys, own: meta{CellM: cfg.CellM, Kinds: newKindSet(cfg.Kinds)},
 		unanswered: map[string]missedProbes{},
 	}
 	m.view.Store(m.roster.view())

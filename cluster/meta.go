@@ -20,16 +20,12 @@ type meta struct {
 	Public   string        `json:"p,omitempty"`
 	Draining bool          `json:"d,omitempty"`
 	Starting bool          `json:"t,omitempty"`
-	Level    uint8         `json:"v,omitempty"` // see level
 	CellM    int           `json:"s,omitempty"`
 	Kinds    kindSet       `json:"a,omitzero"`
 	// Leaving comes before a goodbye: memberlist does not say whether a node that has
 	// gone said goodbye or died.
 	Leaving bool `json:"x,omitempty"`
 }
-
-// level is gossiped only for release 0.11, which removes no durable actor while a member has a lower one.
-const level = 6
 
 func (m *meta) encode(limit int) []byte {
 	b, err := json.Marshal(m)

@@ -93,14 +93,13 @@ func TestM3_each_death_is_told_once(t *testing.T) {
 }
 
 func TestMeta(t *testing.T) {
-	own := meta{Instance: "n1#17", Boot: "0123456789abcdef", Link: "10.0.0.1:7947", Public: "https://a.example", Draining: true, Level: level}
+	own := meta{Instance: "n1#17", Boot: "0123456789abcdef", Link: "10.0.0.1:7947", Public: "https://a.example", Draining: true}
 	got, leaving, err := decodeMeta(own.encode(512))
 	require.NoError(t, err)
 	require.False(t, leaving)
 	require.Equal(t, Member{
 		Life: registry.Life{Instance: model.Instance{Name: "n1", Epoch: 17}, Boot: own.Boot}, Link: own.Link, Public: own.Public, Draining: true,
 	}, got)
-	require.Contains(t, string(own.encode(512)), `"v":6`, "release 0.11 takes a lower level for outdated")
 	own.Public = fmt.Sprintf("https://%0500d", 1)
 	got, _, err = decodeMeta(own.encode(512))
 	require.NoError(t, err)

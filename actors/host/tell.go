@@ -33,9 +33,6 @@ func (h *Host) offerAway(d transit.Delivery) error {
 
 // onTold delivers a told message from another node as a Start, so that it follows an actor that has moved.
 func (h *Host) onTold(b *baton, to actors.Address, q *transit.Question) {
-	if q.Message == nil { // release 0.11 withdraws each told message after sending it
-		return
-	}
 	if q.Key == "" || !isDurable(h.placers[to.Kind]) {
 		h.lose(to, q.Message, noActor)
 		return

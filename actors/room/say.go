@@ -116,7 +116,7 @@ func (t *turn) retract(author presence.PublicID) {
 	if t.dropMessages(author); len(t.messages) == had || t.suspended {
 		return
 	}
-	t.tellShort(&model.RoomNews{Event: model.Retracted, User: author})
+	t.tellAll(&model.RoomNews{Event: model.Retracted, User: author})
 }
 
 // dropMessages also withholds those that are being saved. Their numbers stay used.

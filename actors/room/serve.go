@@ -226,6 +226,6 @@ func (t *turn) onRoomChanged(m *protocol.RoomChanged) {
 		t.tellAll(&model.RoomNews{Event: model.SpotsChanged, V: t.v, Spots: is.Spots})
 	}
 	if is.Name != was.Name || is.Capacity != was.Capacity || is.Until != was.Until {
-		t.tellShort(&model.RoomNews{Event: model.RoomEdited, State: &model.RoomView{Name: is.Name, Until: is.Until, Capacity: is.Capacity}})
+		t.tellAll(&model.RoomNews{Event: model.RoomEdited, State: &model.RoomView{Name: is.Name, Until: is.Until, Capacity: is.Capacity}})
 	}
 }

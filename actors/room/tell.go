@@ -32,20 +32,6 @@ func (t *turn) tellAll(n *model.RoomNews) {
 	}
 }
 
-// tellShort is tellAll for an event that stands in for a state.
-func (t *turn) tellShort(n *model.RoomNews) {
-	news := t.news(n)
-	for _, p := range t.peers {
-		switch {
-		case p.entering: // its curbs are not known yet
-		case p.shortEvents:
-			t.send(p, news)
-		default: // on a node of 0.11
-			t.tellState(p, 0)
-		}
-	}
-}
-
 // tell tells one peer, on one connection or all (0).
 func (t *turn) tell(p *peer, n *model.RoomNews, conn model.ConnID) {
 	news := t.news(n)

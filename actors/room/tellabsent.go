@@ -12,9 +12,8 @@ import (
 // refreshEvery is the least time between two states that a peer gets for changes among the absent.
 const refreshEvery = presence.Millis(10_000)
 
-// listener is how the connections of a peer learn of changes among the absent (R13), and of other changes.
+// listener is how the connections of a peer learn of changes among the absent (R13).
 type listener struct {
-	shortEvents    bool            // the peer's node takes the events that are Short
 	events, states bool            // some connection gets AbsentChanged, and some needs a state
 	stale          bool            // a state is needed at refreshAt
 	refreshAt      presence.Millis // the earliest time for the next one
@@ -23,7 +22,7 @@ type listener struct {
 // listen takes in what an Enter asks for, and reports whether that is more than before.
 func (l *listener) listen(m *protocol.Enter) (more bool) {
 	more = m.AbsentEvents && !l.events || !m.NoRefresh && !l.states
-	l.events, l.states, l.shortEvents = m.AbsentEvents, !m.NoRefresh, m.ShortEvents
+	l.events, l.states = m.AbsentEvents, !m.NoRefresh
 	return more
 }
 

@@ -160,9 +160,7 @@ func (all *announcement) relation(user presence.UserID, was model.Relation, is m
 func (all *announcement) pair(c *store.PairChange) {
 	out, x, y := &c.Outcome, c.A, c.B
 	all.relation(x.ID, out.Was, model.Row{User: y.Public, List: out.Is, Share: out.A.Mine, Match: out.Match, Greeting: c.Greeter}, c.GreetingIDs.OfB)
-	if !lacksGreetingID(c) {
-		all.relation(y.ID, out.BackWas, model.Row{User: x.Public, List: out.BackIs, Share: out.B.Mine, Match: out.Match, Greeting: c.Greeting, Via: c.Via}, c.GreetingIDs.OfA)
-	}
+	all.relation(y.ID, out.BackWas, model.Row{User: x.Public, List: out.BackIs, Share: out.B.Mine, Match: out.Match, Greeting: c.Greeting, Via: c.Via}, c.GreetingIDs.OfA)
 	block := c.Op == store.Block || c.Op == store.Shun
 	if block || c.Op == store.Unblock {
 		all.user(y.ID, &protocol.Estranged{})
@@ -180,12 +178,6 @@ func (all *announcement) pair(c *store.PairChange) {
 	all.user(x.ID, &protocol.FriendChanged{Friendship: out.A, Friends: out.Became, Reason: model.Unfriended})
 }
 
-// lacksGreetingID reports whether c is a new greeting through release 0.11, which names only its
-// sender's account. The recipient hears of it as a change of their greetings instead.
-func lacksGreetingID(c *store.PairChange) bool {
-	return c.Op == store.Greet && c.Outcome.BackIs == model.Asking && c.GreetingIDs.OfA == ""
-}
-
 // notice tells B of an operation by A. Blocks and the operator's changes give no notice, and
 // repeated requests give one a minute until there is an answer.
 func (all *announcement) notice(c *store.PairChange, requests *lately, now time.Time) {
@@ -194,8 +186,6 @@ func (all *announcement) notice(c *store.PairChange, requests *lately, now time.
 	}
 	n := model.Notice{User: c.A.Public}
 	switch out := &c.Outcome; {
-	case lacksGreetingID(c):
-		return
 	case out.Requested && requests.first(c.A.ID, c.B.ID, now):
 		n.User = cmp.Or(c.GreetingIDs.OfA, c.A.Public)
 		n.Kind, n.Stranger, n.Greeting, n.Via = model.Requested, c.Op == store.Greet, c.Greeting, c.Via

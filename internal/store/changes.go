@@ -86,7 +86,7 @@ type GreetingChange struct {
 // It is also logged for each friend when a suspension withholds that position, and when it is lifted.
 type MatchEnd struct {
 	User, Friend presence.UserID
-	// Resumed marks the end of a suspension, which changes no friendship. Release 0.11 ignores it.
+	// Resumed marks the end of a suspension, which changes no friendship.
 	Resumed bool `cbor:",omitempty"`
 }
 
@@ -114,7 +114,7 @@ type PairChange struct {
 }
 
 // GreetingIDs replace the ids of two users in each other's list of requests. One is empty unless
-// its user's request is a greeting, and both are in the changes of release 0.11.
+// its user's request is a greeting.
 type GreetingIDs struct {
 	OfA presence.PublicID `cbor:",omitempty"`
 	OfB presence.PublicID `cbor:",omitempty"`

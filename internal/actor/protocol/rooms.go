@@ -117,7 +117,7 @@ type Enter struct {
 
 	AbsentEvents bool `cbor:",omitempty"` // a connection wants AbsentChanged
 	NoRefresh    bool `cbor:",omitempty"` // no connection needs a state instead
-	ShortEvents  bool `cbor:",omitempty"` // the sender's release knows the events that are Short
+	ShortEvents  bool `cbor:",omitempty"` // always set; without it, a room on release 0.12 sends states instead of Short events
 	Tracker      bool `cbor:",omitempty"` // Conn needs only the people for a tracking app's map
 }
 

@@ -46,10 +46,9 @@ type sentRegions struct {
 	Slots []regionSlot `json:"slots"`
 	// Last are the slots in the response to the report with the checksum Report. An app sends
 	// a report again if it has not received the response.
-	Last     []int           `json:"last"`
-	Report   uint32          `json:"report"`
-	Numbered bool            `json:"numbered"` // without it, release 0.11 renews the regions of places that share a name
-	Retried  presence.Millis `json:"retried"`  // see regionsRetry
+	Last    []int           `json:"last"`
+	Report  uint32          `json:"report"`
+	Retried presence.Millis `json:"retried"` // see regionsRetry
 }
 
 // regionSlot holds one region. The zero value is a free slot.
@@ -221,8 +220,9 @@ func (p *publicAPI) regionCommand(ctx context.Context, r *trackerReport, report 
 	if len(changed) == 0 {
 		return nil
 	}
-	if sent.Last, sent.Report = changed, sum; renew {
-		renewed, sent.Numbered = now, true
+	sent.Last, sent.Report = changed, sum
+	if renew {
+		renewed = now
 	}
 	if err := port.SetTrackerRegions(ctx, c.id, r.Device, string(mustJSON(sent)), renewed); err != nil {
 		_ = p.fail(err)

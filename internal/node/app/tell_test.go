@@ -20,11 +20,9 @@ import (
 // tellingHost has a durable kind whose actors never answer, and knows one other host as node 1.
 type tellingHost struct {
 	*host.Host
-	other *tellingHost
-	// withdraws makes it follow each told message with a withdrawal, as release 0.11 does.
-	withdraws bool
-	owns      atomic.Bool // all actors, in its own view
-	onSend    func()
+	other  *tellingHost
+	owns   atomic.Bool // all actors, in its own view
+	onSend func()
 
 	mu             sync.Mutex
 	sent, received int
@@ -54,9 +52,6 @@ func (h *tellingHost) Send(all []transit.Delivery) {
 		h.sent++
 		h.mu.Unlock()
 		h.other.Deliver(d)
-		if h.withdraws {
-			h.other.Deliver(transit.Delivery{To: d.To, Message: &transit.Question{Node: 1, Ask: q.Ask}})
-		}
 	}
 }
 
@@ -96,18 +91,15 @@ func (h *tellingHost) counts() (sent, received int) {
 }
 
 func TestTell_LeavesNoQuestionOpen(t *testing.T) {
-	for _, withdraws := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			a, b := twoTellingHosts(t)
-			b.owns.Store(true)
-			a.withdraws = withdraws
-			for range 100 { // ten times the limit of open questions
-				a.tell(t)
-			}
-			_, received := b.counts()
-			require.Equal(t, 100, received)
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		a, b := twoTellingHosts(t)
+		b.owns.Store(true)
+		for range 100 { // ten times the limit of open questions
+			a.tell(t)
+		}
+		_, received := b.counts()
+		require.Equal(t, 100, received)
+	})
 }
 
 func TestTell_FollowsAnActorThatHasMoved(t *testing.T) {

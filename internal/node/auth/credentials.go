@@ -12,36 +12,33 @@ import (
 // node ready, because each step of a rotation causes one.
 type credentialKind struct {
 	name, settings string
-	of             func(*profile) *[]string // nil = the node does not say
+	of             func(*profile) []string
 }
 
 var credentialKinds = []credentialKind{
-	{"an API key", "auth.api_keys and auth.scoped_keys", func(p *profile) *[]string { return p.APIKeys }},
-	{"a token secret", "auth.hs256_secret, auth.next_secret and auth.old_secrets", func(p *profile) *[]string { return &p.Secrets }},
+	{"an API key", "auth.api_keys and auth.scoped_keys", func(p *profile) []string { return p.APIKeys }},
+	{"a token secret", "auth.hs256_secret, auth.next_secret and auth.old_secrets", func(p *profile) []string { return p.Secrets }},
 }
 
 // apiKeyDigests includes the scopes, so that a key differs where it has kept a right that it has lost elsewhere.
-func apiKeyDigests(a *config.Auth) *[]string {
-	all := []string{} // in JSON, a nil slice would read as unknown
+func apiKeyDigests(a *config.Auth) []string {
+	all := []string{} // release 0.12 reads null as unknown
 	for _, key := range reveal(a.APIKeys) {
 		all = append(all, digest("full "+key))
 	}
 	for _, k := range a.ScopedKeys {
 		all = append(all, digest(fmt.Sprintf("%d %s", edge.ScopesNamed(k.Scopes...), k.Key.Reveal())))
 	}
-	return &all
+	return all
 }
 
 // oddCredential says how p's credentials depart from those of its peers, or returns "".
 func (p *profile) oddCredential(peers []*profile) string {
 	for _, kind := range credentialKinds {
-		own, holders, nodes := *kind.of(p), map[string]int{}, 0
+		own, holders, nodes := kind.of(p), map[string]int{}, len(peers)+1
 		for _, node := range append([]*profile{p}, peers...) {
-			if list := kind.of(node); list != nil {
-				nodes++
-				for _, credential := range slices.Compact(slices.Sorted(slices.Values(*list))) {
-					holders[credential]++
-				}
+			for _, credential := range slices.Compact(slices.Sorted(slices.Values(kind.of(node)))) {
+				holders[credential]++
 			}
 		}
 		common := func(credential string) bool { return 2*holders[credential] > nodes }
@@ -62,10 +59,7 @@ func (p *profile) oddCredential(peers []*profile) string {
 func (p *profile) credentialsDiffer(other *profile) bool {
 	for _, kind := range credentialKinds {
 		own, theirs := kind.of(p), kind.of(other)
-		if theirs == nil {
-			continue
-		}
-		if !subset(*own, *theirs) || !subset(*theirs, *own) {
+		if !subset(own, theirs) || !subset(theirs, own) {
 			return true
 		}
 	}

@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"context"
 	"crypto/ed25519"
 	"encoding/base64"
 	"fmt"
@@ -143,17 +142,11 @@ func TestAKeyThatRemainsIsNoticedWhileTheNodeRuns(t *testing.T) {
 		withKey := func(cfg *config.Config, _ *time.Duration) { cfg.Auth.APIKeys = []config.Secret{secretOf("k")} }
 		nodes := connected(t, withKey, withKey, func(*config.Config, *time.Duration) {})
 		n, unchanged, restarted := nodes[0], asker(nodes[1].answer), asker(nodes[2].answer)
-		// Release 0.11 says nothing about its API keys.
-		earlier := asker(func(ctx context.Context, q request) (reply, error) {
-			r, err := restarted(ctx, q)
-			r.Profile.APIKeys = nil
-			return r, err
-		})
 		var peer atomic.Pointer[asker]
 		peer.Store(&unchanged)
 		n.peers = func() []asker { return []asker{*peer.Load()} }
 		defer n.Start(t.Context())()
-		for _, next := range []*asker{&restarted, &unchanged, &earlier} {
+		for _, next := range []*asker{&restarted, &unchanged} {
 			peer.Store(next)
 			synctest.Sleep((calmChecks + 1) * checkEvery)
 			require.Equal(t, next == &restarted, len(n.Findings()) > 0)

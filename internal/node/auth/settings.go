@@ -22,7 +22,7 @@ type profile struct {
 	Uptime    time.Duration
 	Creates   bool // auth.auto_create
 	Now       time.Time
-	APIKeys   *[]string // digests, each of a key and its scopes; nil = unknown, as of release 0.11
+	APIKeys   []string // digests, each of a key and its scopes
 
 	// skew is by how much that node's clock is at least ahead of this one's; negative = behind.
 	skew time.Duration

@@ -4,9 +4,7 @@ package localcluster
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -66,19 +64,14 @@ func (w *wide) deploy(width int, replace replacement) (r rollout) {
 }
 
 // upgradeInWaves goes from the last release to this tree and back.
-func (w *wide) upgradeInWaves(current, last string) {
-	for _, program := range []string{current, last} {
+func (w *wide) upgradeInWaves(programs ...string) {
+	for _, program := range programs {
 		w.opt.Binary = program
-		before := slices.Clone(w.Nodes)
-		runsLast := func(name string) bool {
-			replaced := slices.ContainsFunc(before, func(n *Node) bool { return n.Name == name })
-			return replaced == (program == current)
-		}
 		w.party.forgetLosses()
 		seen := w.zones.under("mixed", zoneOrder{Count: true, Save: true}, func() {
-			for wave := range slices.Chunk(before, wideWave) {
+			for wave := range slices.Chunk(slices.Clone(w.Nodes), wideWave) {
 				assert.LessOrEqual(w.t, w.newFirst(wave), 1.5, "the fullest node")
-				eventually(w.t, time.Minute, func() error { return w.healthyInUpgrade(runsLast) })
+				w.statusSays(w.t, time.Minute, "Healthy")
 			}
 		})
 		assert.NoError(w.t, summary(seen.losses), "lost saves")
@@ -87,20 +80,6 @@ func (w *wide) upgradeInWaves(current, last string) {
 		w.settle("a change of release")
 	}
 	w.judge()
-}
-
-// healthyInUpgrade accepts one problem: a node of 0.11 reports a single late list of strangers for five minutes.
-func (w *wide) healthyInUpgrade(runsLast func(node string) bool) error {
-	var health struct{ Problems []struct{ Node, Text string } }
-	if err := call(w.t.Context(), http.MethodGet, "http://"+w.Nodes[0].Admin+"/v1/health", "", nil, &health); err != nil {
-		return err
-	}
-	for _, p := range health.Problems {
-		if lateList := runsLast(p.Node) && strings.Contains(p.Text, "a cell did not answer in time"); !lateList {
-			return fmt.Errorf("health says: %s", p.Text)
-		}
-	}
-	return nil
 }
 
 func (w *wide) newFirst(old []*Node) (peak float64) {

@@ -17,7 +17,7 @@ func (db *DB) Raise(ctx context.Context, counter store.Counter, n uint64) (uint6
 		return 0, fmt.Errorf("store: counter %s cannot be %d", counter, n)
 	}
 	var now int64
-	// The trigger outdated_node_runs, which release 0.11 requires, takes an update that leaves writes
+	// The trigger outdated_node_runs, which release 0.12 requires, takes an update that leaves writes
 	// unchanged for that of an old node.
 	err := db.backend.Write(ctx, Write{Lock: OneRow}, func(ctx context.Context, tx Tx) error {
 		return tx.QueryRowContext(ctx, `INSERT INTO counter (name, value) VALUES ('raised-' || ?1, ?2)

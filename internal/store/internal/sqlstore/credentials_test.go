@@ -40,7 +40,7 @@ func TestCredential_IsCheckedByEachChange(t *testing.T) {
 			"sign-out":                  {[3]bool{false, true, false}, func(id presence.UserID) { c.ok(c.db.RevokeKey(ctx, id, "browser")) }},
 			"revoke all with the token": {[3]bool{false, true, true}, func(id presence.UserID) { c.ok(admin.RevokeAll(ctx, id, 1, &tokenHash)) }},
 			"revoke all with another":   {[3]bool{true, true, true}, func(id presence.UserID) { c.ok(admin.RevokeAll(ctx, id, 1, &store.Secret{2})) }},
-			"then a disconnect by release 0.11": {[3]bool{true, true, true}, func(id presence.UserID) {
+			"then a disconnect, as release 0.11 has stored it": {[3]bool{true, true, true}, func(id presence.UserID) {
 				c.ok(admin.RevokeAll(ctx, id, 1, &tokenHash))
 				c.exec(fmt.Sprint(`UPDATE "user" SET not_before = 2, lockouts = lockouts + 1 WHERE id = `, uint64(id)))
 			}},

@@ -15,7 +15,7 @@ import (
 // notificationQueues selects the ids of the webhooks' queues of notifications, in any schema.
 var notificationQueues = "SELECT id FROM webhook WHERE name LIKE '%" + queueKinds[notificationQueue].suffix + "' OR name LIKE '%" + queueKinds[sosQueue].suffix + "'"
 
-// markEnded adds the field to the end of a body, because release 0.10 reads the kind from its beginning.
+// markEnded adds the field to the end of a body, because queries read the kind from its beginning.
 const markEnded = ` SET body = substr(body, 1, length(body) - 1) || ',"Ended":true}' WHERE body LIKE '{%}' AND body NOT LIKE '%,"Ended":true}' AND `
 
 // endNotificationsAbout ends all queued notifications about a user. It needs the Accounts lock.

@@ -22,18 +22,13 @@ func (c *cleanup) ok(results ...any) {
 
 func TestS10_ARemovalOutlastsItsChoice(t *testing.T) {
 	onBoth(t, func(t *testing.T, c *cleanup) {
-		ctx, ann, bob, cyd := t.Context(), c.newUser("ann"), c.newUser("bob"), c.newUser("cyd")
+		ctx, ann, bob := t.Context(), c.newUser("ann"), c.newUser("bob")
 		c.ok(c.db.Do(ctx, store.Befriend, ann, bob, 1))
 		c.ok(c.db.Do(ctx, store.Remove, ann, bob, 1))
-		// This is how release 0.11 records an ending.
-		c.exec(fmt.Sprintf(`INSERT INTO choice ("user", subject, key, protective, late, made, other) VALUES (%d, 'ended %d', '', 1, 0, 1, %[2]d)`, uint64(cyd), uint64(ann)))
 		c.exec(fmt.Sprint("UPDATE choice SET made = ", time.Now().Add(-721*time.Hour).UnixMicro()))
 		c.ok(c.db.TrimChanges(ctx, time.Hour))
 		require.Zero(t, c.count("choice"))
-
-		for _, other := range []presence.UserID{bob, cyd} {
-			require.ErrorIs(t, errorOf(c.db.Do(ctx, store.Befriend, ann, other, 1)), store.ErrRemoved)
-		}
+		require.ErrorIs(t, errorOf(c.db.Do(ctx, store.Befriend, ann, bob, 1)), store.ErrRemoved)
 	})
 }
 

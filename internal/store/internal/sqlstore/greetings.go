@@ -128,8 +128,6 @@ func (p *pair) greet(o greeting.Opening, handle string, d store.Delivery, reques
 		return p.listGreeting(mine, o, handle, nil)
 	}
 	p.keepGreeting(quiet)
-	// Release 0.11 adds a conversation for a request without this mark.
-	p.tx.later("UPDATE request SET recorded = 1 WHERE asker = ? AND asked = ?", p.ids()...)
 	if p.published {
 		p.publishStranger(&store.StrangerEvent{Kind: store.GreetingEvents, Text: o.Text})
 	}

@@ -325,22 +325,3 @@ func TestInviters_RowsEndWithTheStayOrTheRoom(t *testing.T) {
 		require.Zero(t, r.count("stay_inviter"))
 	})
 }
-
-// Release 0.10 deletes and inserts stays without reading stay_inviter.
-func TestInviters_FollowTheStaysOfAnEarlierRelease(t *testing.T) {
-	onDrivers(t, []string{"sqlite"}, func(t *testing.T, c *cleanup) {
-		r := newInvitedRoom(c)
-		r.do(store.Block, r.kim, r.max)
-		ben := r.join("ben", r.invite(r.max))
-		r.exec(fmt.Sprintf(`DELETE FROM stay WHERE "user" = %d`, uint64(ben)))
-		curbs, err := r.db.Curbs(t.Context(), r.key, r.kim)
-		r.ok(err)
-		require.False(t, slices.ContainsFunc(curbs, func(c model.Curb) bool { return c.To == ben }))
-		r.sees(presence.Exact, r.join("ben", r.invite(r.olga)))
-
-		cyd := r.user("cyd")
-		r.exec(fmt.Sprintf("INSERT INTO stay VALUES (%d, %d, 1, 0, 1, 1, 1)", uint64(r.key), uint64(cyd)))
-		r.do(store.Block, r.kim, cyd)
-		r.sees(presence.None, r.guest(r.invite(cyd)))
-	})
-}

@@ -95,7 +95,6 @@ func TestOldRows_RequestsGetTheirGreetings(t *testing.T) {
 		require.Equal(t, []greeting.Message{{Text: text, TS: now - 5000}}, received[1].Messages)
 		require.True(t, greeting.IsID(received[1].ID))
 		require.Empty(t, list(bob, math.MaxInt64), "it would reveal the delivery")
-		require.Zero(t, c.count("request WHERE stranger <> 0 AND recorded = 0"), "release 0.11 would enter them again")
 
 		c.ok(db.Reply(ctx, ann, received[1].ID, "hello", "", now))
 		sent := list(bob, math.MaxInt64)

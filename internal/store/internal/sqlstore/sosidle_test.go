@@ -35,19 +35,3 @@ func TestSOS_IsNotRefusedForAnotherClientsEndOfNothing(t *testing.T) {
 		}
 	})
 }
-
-// Release 0.11 does not record whether an SOS was on, so each of its ends counts.
-func TestSOS_IsRefusedAfterAnEndThroughTheLastRelease(t *testing.T) {
-	onBoth(t, func(t *testing.T, c *cleanup) {
-		sos := protections["sos"]
-		for name, set := range map[string]string{
-			"a delayed end":                         "late = 1, made = made + 1",
-			"an end that follows an end of nothing": "late = 0, made = made + 1",
-		} {
-			u := c.chooser()
-			require.NoError(t, sos.set(c.stated(5, "", 0, false), u, false), name)
-			c.exec(fmt.Sprintf(`UPDATE choice SET %s WHERE "user" = %d AND subject = 'sos 0 '`, set, uint64(u.me)))
-			require.ErrorIs(t, sos.set(c.stated(6, "phone#1", 4, false), u, true), fence.ErrReplaced, name)
-		}
-	})
-}

@@ -11,8 +11,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// withoutPosition is the sosMode of a friend while the sender hides from everyone. It is stored in
-// sos.viewers, whose modes release 0.11 only compares.
+// withoutPosition is the sosMode of a friend while the sender hides from everyone. It is stored in sos.viewers.
 const withoutPosition = presence.None + 1
 
 // getsSOS reports whether an SOS reaches a friend. one is the sender's share with that friend.

@@ -7,8 +7,8 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// storedAlert is an alert as queues store it: without a position. Release 0.10 needs Kind to come
-// first, and ignores the fields after Name.
+// storedAlert is an alert as queues store it: without a position. Kind must come first,
+// because queries match the beginning of the text.
 type storedAlert struct {
 	Kind  model.AlertKind
 	User  presence.PublicID

@@ -8,7 +8,7 @@ import (
 	"github.com/kith-nearby/kith/internal/model"
 )
 
-// Release 0.10 matches the beginning of the text, and decodes the fields up to Name.
+// The last release matches the beginning of the text.
 func TestStoredAlert_OnlyAddsFieldsToThoseOfTheLastRelease(t *testing.T) {
 	alert := &model.Alert{Kind: model.PlaceAlert, User: "kim", On: true, TS: 7, Place: "c", Name: "Clinic"}
 	const released = `{"Kind":1,"User":"kim","On":true,"TS":7,"Place":"c","Name":"Clinic"`
