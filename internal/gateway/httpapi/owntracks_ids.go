@@ -2,7 +2,7 @@ package httpapi
 
 import (
 	"context"
-	"hash/fnv"
+	"hash/crc32"
 	"slices"
 	"strconv"
 
@@ -69,33 +69,53 @@ func assignTrackerIDs(ctx context.Context, db TrackerIDs, viewer presence.UserID
 
 // missingTrackerIDs chooses a free tid for each of users who has none in ids.
 func missingTrackerIDs(ids map[presence.PublicID]string, users []presence.PublicID) map[presence.PublicID]string {
-	taken := make(map[string]bool, len(ids))
+	pool := tidPool{taken: make(map[string]bool, len(users))}
 	for _, tid := range ids {
-		taken[tid] = true
+		pool.taken[tid] = true
 	}
 	missing := map[presence.PublicID]string{}
 	for _, user := range users {
 		if ids[user] == "" {
-			missing[user] = trackerID(user, taken)
+			missing[user] = pool.take(user)
 		}
 	}
 	return missing
 }
 
-// trackerID takes a free tid: the last two characters of the id, as the apps choose
+const tidBase, tidPairs = 36, 36 * 36
+
+// tidPool hands out tids. It tries each at most once, so the work is linear in the number of friends.
+type tidPool struct {
+	taken  map[string]bool
+	pairs  []string // those not tried yet; nil until one is needed
+	longer uint64   // how many longer tids were tried
+}
+
+// take returns a free tid: the last two characters of the id, as the apps choose
 // theirs, else another pair. Once all pairs are in use, tids get longer.
-func trackerID(user presence.PublicID, taken map[string]bool) string {
-	const base, pairs = 36, 36 * 36
-	h := fnv.New32a()
-	_, _ = h.Write([]byte(user))
+func (p *tidPool) take(user presence.PublicID) string {
 	tid := string(user[max(0, len(user)-2):])
-	for i := uint64(0); taken[tid]; i++ {
-		if i < pairs {
-			tid = strconv.FormatUint(pairs+(uint64(h.Sum32())+i)%pairs, base)[1:] // zero-padded
-		} else {
-			tid = strconv.FormatUint(i, base)
+	for p.taken[tid] {
+		tid = p.untried(user)
+	}
+	p.taken[tid] = true
+	return tid
+}
+
+func (p *tidPool) untried(user presence.PublicID) string {
+	if p.pairs == nil {
+		for i := range uint64(tidPairs) {
+			p.pairs = append(p.pairs, strconv.FormatUint(tidPairs+i, tidBase)[1:]) // zero-padded
 		}
 	}
-	taken[tid] = true
+	if len(p.pairs) == 0 {
+		p.longer++
+		return strconv.FormatUint(tidPairs+p.longer-1, tidBase)
+	}
+	// The hash makes it unlikely that concurrent requests choose one pair for different friends.
+	i, last := crc32.ChecksumIEEE([]byte(user))%uint32(len(p.pairs)), len(p.pairs)-1
+	tid := p.pairs[i]
+	p.pairs[i] = p.pairs[last]
+	p.pairs = p.pairs[:last]
 	return tid
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -286,18 +288,36 @@ func TestOwnTracksAnswersWithFriends(t *testing.T) {
 }
 
 func TestTrackerIDsAreDifferentAndLast(t *testing.T) {
-	taken := map[string]bool{}
+	pool := tidPool{taken: map[string]bool{}}
 	for i := range 400 {
-		tid := trackerID(presence.PublicID(fmt.Sprintf("friend%03d", i)), taken)
-		require.Len(t, tid, 2)
+		require.Len(t, pool.take(presence.PublicID(fmt.Sprintf("friend%03d", i))), 2)
 	}
-	require.Len(t, taken, 400, "all different")
-	require.Equal(t, "99", trackerID("friend399", map[string]bool{}))
-	require.Equal(t, trackerID("friend399", map[string]bool{"99": true}), trackerID("friend399", map[string]bool{"99": true}))
+	require.Len(t, pool.taken, 400, "all different")
+	beside := func(taken string) string { return (&tidPool{taken: map[string]bool{taken: true}}).take("friend399") }
+	require.Equal(t, "99", beside("98"))
+	require.Equal(t, beside("99"), beside("99"))
 	for i := range 2000 { // more than there are pairs
-		trackerID(presence.PublicID(fmt.Sprintf("more%04d", i)), taken)
+		pool.take(presence.PublicID(fmt.Sprintf("more%04d", i)))
 	}
-	require.Len(t, taken, 2400, "still all different")
+	require.Len(t, pool.taken, 2400, "still all different")
+}
+
+// Each tid that is tried is one allocation.
+func TestTrackerIDsOfManyFriendsTakeLinearWork(t *testing.T) {
+	for _, friends := range []int{1500, 4000, 5000} {
+		users := make([]presence.PublicID, friends)
+		for i := range users {
+			users[i] = presence.PublicID(fmt.Sprintf("friend%04d", i))
+		}
+		half := missingTrackerIDs(nil, users[:friends/2])
+		for name, stored := range map[string]map[presence.PublicID]string{"no stored tids": nil, "half of them stored": half} {
+			var added map[presence.PublicID]string
+			tries := testing.AllocsPerRun(1, func() { added = missingTrackerIDs(stored, users) })
+			require.LessOrEqual(t, tries, float64(3*friends), "%d friends, %s", friends, name)
+			all := slices.Concat(slices.Collect(maps.Values(stored)), slices.Collect(maps.Values(added)))
+			require.Len(t, slices.Compact(slices.Sorted(slices.Values(all))), friends, "all different")
+		}
+	}
 }
 
 func FuzzOwnTracks(f *testing.F) {
