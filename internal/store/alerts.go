@@ -24,12 +24,18 @@ type Alerts interface {
 	SOSAudience(ctx context.Context) ([]presence.UserID, error)
 }
 
+// SOSSeenAtOnce bounds the friends who each cause a message to the sender, since every message lists all of them.
+const SOSSeenAtOnce = 16
+
 // SOSCalls tells the sender of an SOS what has become of it.
 type SOSCalls interface {
 	// SOSRecipients returns the friends who receive the user's SOS.
 	SOSRecipients(ctx context.Context, user presence.UserID, now presence.Millis) ([]SOSRecipient, error)
-	// MarkSOSSeen returns ErrNotFound unless the viewer was told of an SOS that is on.
-	MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID, rules AlertRules) error
+	// MarkSOSSeen returns ErrNotFound unless the viewer was told of an SOS that is on. It tells the sender of the
+	// first SOSSeenAtOnce friends. After those, untold is the length of the list, and the caller must call TellSOSSeen.
+	MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID, rules AlertRules) (untold int, err error)
+	// TellSOSSeen tells the sender who has seen the SOS, if it is still on.
+	TellSOSSeen(ctx context.Context, sender presence.PublicID, rules AlertRules) error
 	// RemindOfSOS queues a notification for some of the senders who are due one; see model.SOSReminder.
 	RemindOfSOS(ctx context.Context, now presence.Millis) error
 }

@@ -33,6 +33,7 @@ var growthCrowds = []growthCrowd{
 	{"lingering", 300, lingerCrowd},
 	{"links", 100, linksCrowd},
 	{"quiet room", 100, quietRoom},
+	{"witnesses of an SOS", 30, witnessesCrowd},
 }
 
 // growthCrowd is a situation that is built at size, and at ten times that size.

@@ -70,6 +70,7 @@ type Service struct {
 	loader  builtin.Loader
 	router  *routing.Router // nil = there are no other nodes
 	repairs *repairs
+	untold  *untoldLists
 }
 
 // stored hastens the effect of a successful write, and maps the error of another.

@@ -108,11 +108,6 @@ func (s Service) reachable(ctx context.Context, user presence.UserID) (n int) {
 	return n
 }
 
-// MarkSOSSeen implements ports.SOS.
-func (s Service) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID) error {
-	return s.stored(ctx, s.Store.MarkSOSSeen(ctx, viewer, sender, s.rules()))
-}
-
 // ActiveSOS implements ports.SOS.
 func (s Service) ActiveSOS(ctx context.Context, user presence.UserID) ([]model.Alert, error) {
 	all, err := s.c.Store.ActiveSOS(ctx, user, s.rules().Now)

@@ -32,6 +32,7 @@ var recalledPeriods = []time.Duration{2 * time.Minute, 20 * time.Minute, 3 * tim
 func (s *Service) Connect(services *host.Services, users *user.Config, loader builtin.Loader) {
 	s.Recorder.Connect(services)
 	s.users, s.loader, s.repairs = users, loader, new(repairs)
+	s.untold = &untoldLists{due: map[presence.PublicID]time.Time{}}
 }
 
 // Join makes s a part of a cluster. It must precede the first use of s.

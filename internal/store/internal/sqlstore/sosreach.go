@@ -69,8 +69,42 @@ func (db *DB) SOSUntried(ctx context.Context, user presence.UserID) (bool, error
 }
 
 // MarkSOSSeen implements store.SOSCalls.
-func (db *DB) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID, rules store.AlertRules) error {
-	return db.notifying(ctx, ofUsers().searching(userNamed, string(sender)), rules.Now, func(tx *alertTx) error {
+func (db *DB) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID, rules store.AlertRules) (untold int, err error) {
+	err = db.withSOS(ctx, sender, rules.Now, func(tx *alertTx, u store.UserRef, s *sosRow) error {
+		untold = 0 // the transaction may be repeated
+		if !s.wasTold(viewer) {
+			return store.ErrNotFound
+		}
+		// Former friends stay among those who were told.
+		err := found(tx.QueryRowContext(tx.ctx, "SELECT 1 FROM friendship WHERE user = ? AND friend = ?", int64(u.ID), int64(viewer)).Scan(new(int)))
+		if err != nil || strings.Contains(s.seenBy, idList(viewer)) {
+			return err
+		}
+		s.seenBy = strings.TrimSuffix(s.seenBy, ",") + idList(viewer)
+		if _, err := tx.ExecContext(tx.ctx, "UPDATE sos SET seen_by = ?2 WHERE user = ?1", int64(u.ID), s.seenBy); err != nil {
+			return err
+		}
+		if seen := strings.Count(s.seenBy, ",") - 1; seen > store.SOSSeenAtOnce {
+			untold = seen
+			return nil
+		}
+		return tx.tellSender(u, s)
+	})
+	return untold, err
+}
+
+// TellSOSSeen implements store.SOSCalls.
+func (db *DB) TellSOSSeen(ctx context.Context, sender presence.PublicID, rules store.AlertRules) error {
+	err := db.withSOS(ctx, sender, rules.Now, (*alertTx).tellSender)
+	if errors.Is(err, store.ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+// withSOS calls do in a transaction that has locked the sender. Without an SOS it returns store.ErrNotFound.
+func (db *DB) withSOS(ctx context.Context, sender presence.PublicID, now presence.Millis, do func(*alertTx, store.UserRef, *sosRow) error) error {
+	return db.notifying(ctx, ofUsers().searching(userNamed, string(sender)), now, func(tx *alertTx) error {
 		u, err := byPublic(tx.ctx, tx, sender)
 		if err != nil {
 			return err
@@ -79,20 +113,10 @@ func (db *DB) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender pr
 			return err
 		}
 		s, err := tx.readSOS(u.ID)
-		if err == nil && !s.wasTold(viewer) {
-			err = store.ErrNotFound
-		}
-		if err == nil { // former friends stay among those who were told
-			err = found(tx.QueryRowContext(tx.ctx, "SELECT 1 FROM friendship WHERE user = ? AND friend = ?", int64(u.ID), int64(viewer)).Scan(new(int)))
-		}
-		if err != nil || strings.Contains(s.seenBy, idList(viewer)) {
+		if err != nil {
 			return err
 		}
-		s.seenBy = strings.TrimSuffix(s.seenBy, ",") + idList(viewer)
-		if _, err := tx.ExecContext(tx.ctx, "UPDATE sos SET seen_by = ?2 WHERE user = ?1", int64(u.ID), s.seenBy); err != nil {
-			return err
-		}
-		return tx.tellSender(u.Ref(), &s)
+		return do(tx, u.Ref(), &s)
 	})
 }
 
