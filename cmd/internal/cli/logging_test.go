@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -41,7 +42,8 @@ func TestLogger_PrintsNoSavedPointInsideAValue(t *testing.T) {
 			log := newLogger(&out, config.Log{Format: format})
 			log.With("bound", value).Info("parked", "state", value, slog.Group("group", "state", value))
 			require.Contains(t, out.String(), "parked")
-			require.NotContains(t, out.String(), "471400000", "%s as %s", name, format)
+			withoutTime := regexp.MustCompile(`^\{"time":"[^"]*"|^[0-9:]+ `).ReplaceAllString(out.String(), "")
+			require.NotRegexp(t, `[0-9][0-9.]`, withoutTime, "%s as %s: a coordinate can be printed in any unit", name, format)
 		}
 	}
 }
