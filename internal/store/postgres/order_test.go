@@ -158,3 +158,88 @@ func TestG1_RacedChoicesTakeEffectInTheOrderOfAcceptance(t *testing.T) {
 		}
 	}
 }
+
+// sosChoice is a start or a cancel of an SOS in a race.
+type sosChoice struct {
+	client string
+	on     bool
+	result error
+}
+
+// Two clients of a user start and cancel her SOS through two handles, and their choices reach the store in any order.
+// The last choice wins, with one exception: a cancel that finds no SOS does not stop the other client's earlier start.
+func TestG1_RacedSOSChoicesOfTwoClientsLoseNoStart(t *testing.T) {
+	t.Parallel()
+	ctx, address := t.Context(), pgtest.URL(t)
+	handles := [...]*DB{openChecked(t, address), open(t, address, Options{Timeout: time.Minute})}
+	db, random := handles[0], rand.New(rand.NewPCG(must(strconv.ParseUint(cmp.Or(os.Getenv("KITH_SEED"), "1"), 10, 64)), 0))
+	for round := range 40 {
+		user := newUser(t, db, fmt.Sprint("u", round))
+		choices, commands := make([]sosChoice, 2+random.IntN(3)), []context.Context{}
+		for i := range choices {
+			choices[i] = sosChoice{client: [...]string{"phone", "tablet"}[random.IntN(2)], on: random.IntN(2) == 1}
+			commands = append(commands, fence.WithChoice(accepted(ctx, 0), fence.Choice{Read: time.Now(), Key: fmt.Sprint(choices[i].client, "#", i)}))
+			<-time.After(sosChoiceGap)
+		}
+		// The first of them may be stored before the race begins.
+		order := random.Perm(len(choices))
+		ahead := random.IntN(len(order))
+		var running sync.WaitGroup
+		for n, i := range order {
+			node := handles[random.IntN(2)]
+			running.Go(func() {
+				_, choices[i].result = node.SetSOS(commands[i], &model.Observation{User: user, On: choices[i].on}, store.AlertRules{Now: now})
+			})
+			if n < ahead {
+				running.Wait()
+			}
+		}
+		running.Wait()
+		got := sosOutcome{on: number(t, address, fmt.Sprintf(`SELECT count(*) FROM sos WHERE "user" = %d`, user)) == 1}
+		for i, c := range choices {
+			if c.result != nil {
+				require.ErrorIs(t, c.result, fence.ErrReplaced)
+				got.refused[i] = true
+			}
+		}
+		require.Contains(t, sosOutcomes(choices, order[:ahead], order[ahead:]), got, "round %d: %+v, of which %v came first", round, choices, order[:ahead])
+	}
+}
+
+// sosChoiceGap separates two choices by more than the error of the handles' clocks.
+const sosChoiceGap = 20 * time.Millisecond
+
+type sosOutcome struct {
+	on      bool
+	refused [4]bool
+}
+
+// sosOutcomes returns the outcome of each order in which the racing choices can follow the stored ones.
+func sosOutcomes(choices []sosChoice, stored, racing []int) (all []sosOutcome) {
+	if len(racing) == 0 {
+		return []sosOutcome{sosOutcomeOf(choices, stored)}
+	}
+	for n, i := range racing {
+		all = append(all, sosOutcomes(choices, append(slices.Clone(stored), i), slices.Delete(slices.Clone(racing), n, n+1))...)
+	}
+	return all
+}
+
+// sosOutcomeOf applies choices in an order. A higher index is a later choice.
+func sosOutcomeOf(choices []sosChoice, order []int) (o sosOutcome) {
+	foundNoSOS := map[int]bool{} // has each choice that was applied
+	for _, i := range order {
+		for j, idle := range foundNoSOS {
+			overtaken := j > i && choices[j].on != choices[i].on
+			unknownToThatClient := idle && choices[j].client != choices[i].client
+			if overtaken && !unknownToThatClient {
+				o.refused[i] = true
+			}
+		}
+		if !o.refused[i] {
+			foundNoSOS[i] = !o.on && !choices[i].on
+			o.on = choices[i].on
+		}
+	}
+	return o
+}
