@@ -150,11 +150,7 @@ func (s *site) populate() (keys credentials) {
 	s.await(call{User: "alice", Path: "/v1/ws", Frame: "sos"}, "lat")
 	send("alice", "PUT", "/v1/me/sos/seen/bob", "")
 	command("dave", `"type":"share","mode":"none"`)
-	// Mia leaves her tablet at home.
-	s.do(t, sighting("tablet", ago(30*time.Second), 45, 0))
-	s.do(t, sighting("phone", ago(25*time.Second), 45, 0))
-	s.do(t, sighting("phone", ago(0), 45.01, 40))
-	s.await(call{User: "mia", Path: "/v1/ws", Frame: "self"}, "45.01")
+	s.populateDevices()
 	keys.pooled = s.populateGatherings(command)
 	admission := secret(call{Path: "/v1/users/nora/invites", Post: jsonf(`{"pools":["expo","club"]}`)})
 	keys.attendee = send("", "POST", "/v1/signin/redeem", `{"invite":%q,"device":"browser"}`, admission)["key"].(string)
@@ -166,6 +162,14 @@ func (s *site) populate() (keys credentials) {
 	send("", "PUT", "/v1/users/dave/suspension", "")
 	send("", "POST", "/v1/users/frank/disconnect", "")
 	return keys
+}
+
+// populateDevices has Mia leave her tablet at home.
+func (s *site) populateDevices() {
+	s.do(s.t, sighting("tablet", ago(30*time.Second), 45, 0))
+	s.do(s.t, sighting("phone", ago(25*time.Second), 45, 0))
+	s.do(s.t, sighting("phone", ago(0), 45.01, 40))
+	s.await(call{User: "mia", Path: "/v1/ws", Frame: "self"}, "45.01")
 }
 
 // populateActors removes one of the program's scooters, and erases Zeno, whom another scooter
