@@ -10,5 +10,5 @@ import (
 // test. It skips the test if KITH_TEST_POSTGRES is not set.
 func Postgres(t testing.TB) string {
 	t.Helper()
-	return pgtest.URL(t)
+	return pgtest.Empty(t)
 }

@@ -15,10 +15,10 @@ import (
 	"github.com/kith-nearby/kith/internal/node/doctor"
 	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/internal/registry"
+	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/nodetest"
 )
 
 func awaitStatus(t *testing.T, n *Node, check func(*assert.CollectT, ports.ClusterInfo)) {
@@ -53,7 +53,7 @@ func TestAdmission_RefusesOnlyTheNewcomer(t *testing.T) {
 	cfg, running := tw.cfg, tw.slots[1]
 	awaitLinked(t, running)
 	instance := running.Instance()
-	otherDatabase, otherRedis := nodetest.Postgres(t), "redis://"+miniredis.RunT(t).Addr()
+	otherDatabase, otherRedis := pgtest.URL(t), "redis://"+miniredis.RunT(t).Addr()
 	for _, tc := range []struct {
 		name, reason string
 		change       func(*config.Config)

@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/nodetest"
 )
 
 // databasePath is one node's connection to PostgreSQL. While it is narrow, a connection
@@ -59,7 +59,7 @@ func (p *databasePath) to(t *testing.T, address string) string {
 
 // newCutTown is two nodes, each with its own path to PostgreSQL. Ana and Ben are friends, and Ben has a place.
 func newCutTown(t *testing.T) (*town, *[2]databasePath) {
-	tw, paths, address := planTown(t, 2, nil), new([2]databasePath), nodetest.Postgres(t)
+	tw, paths, address := planTown(t, 2, nil), new([2]databasePath), pgtest.URL(t)
 	tw.configure(func(c *config.Config) { c.Store.URL = address }, instantPlaces)
 	for i := range paths {
 		tw.cfg.Store.URL = paths[i].to(t, address)

@@ -25,6 +25,7 @@ import (
 	"github.com/kith-nearby/kith/internal/node/backing"
 	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/node/probe"
+	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/internal/testkit/sqlitetest"
 	"github.com/kith-nearby/kith/node"
@@ -200,7 +201,7 @@ func (tw *town) configure(changes ...func(*config.Config)) *town {
 var gossipDebug = regexp.MustCompile(`.*"DEBUG","msg":"gossip: (Stream|Initiating|Failed UDP|failed to join).*\n`)
 
 func onPostgres(t *testing.T) func(*config.Config) {
-	address := nodetest.Postgres(t)
+	address := pgtest.URL(t)
 	return func(c *config.Config) { c.Store.URL = address }
 }
 

@@ -12,7 +12,7 @@ import (
 
 func TestErasuresOutlastARestoreOfTheStoreAlone(t *testing.T) {
 	t.Parallel()
-	ctx, address, restored, history := t.Context(), pgtest.Database(t, "template0"), pgtest.Database(t, "template0"), pgtest.URL(t)
+	ctx, address, restored, history := t.Context(), pgtest.Database(t, "template0"), pgtest.Database(t, "template0"), pgtest.Empty(t)
 	sh := archiveShell(t, address, s3test.New(t), "KITH_HISTORY_URL="+history, "RESTORED="+restored)
 	sh(0, `echo ann,bob | kith import friends -; echo cyd,bob | kith import friends -; pg_dump "$KITH_STORE_URL" | psql -q "$RESTORED"`)
 	db, err := postgres.Open(ctx, address, postgres.Options{History: postgres.HistoryOptions{URL: history}})

@@ -135,7 +135,7 @@ func TestO16_DoctorWarnsOfSoftDelete(t *testing.T) {
 
 func TestO10_StoreIsMovedWithoutItsHistory(t *testing.T) {
 	t.Parallel()
-	address, moved, history := pgtest.Database(t, "template0"), pgtest.Database(t, "template0"), pgtest.URL(t)
+	address, moved, history := pgtest.Database(t, "template0"), pgtest.Database(t, "template0"), pgtest.Empty(t)
 	sh := archiveShell(t, address, s3test.New(t), "KITH_STORE_RETENTION=0", "KITH_HISTORY_URL="+history, "MOVED="+moved)
 	const onCopy = `export KITH_STORE_URL="$MOVED"; `
 	sh(0, archiveOneDay+`; kith doctor; pg_dump "$KITH_STORE_URL" | psql -q "$MOVED"`, "archived 1")

@@ -73,7 +73,7 @@ func TestO2_RefusedNodeAndReadersLeaveSQLiteAsItIs(t *testing.T) {
 
 func TestO2_NoCommandMigratesTheDatabaseOfUnsupportedNodes(t *testing.T) {
 	t.Parallel()
-	address := pgtest.URL(t)
+	address := pgtest.Empty(t)
 	pgtest.Exec(t, address, string(releasedData(t, "postgres-10.sql")))
 	pgtest.Exec(t, address, "DELETE FROM lease")
 	sh := archiveShell(t, address, s3test.New(t))

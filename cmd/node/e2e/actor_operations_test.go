@@ -64,7 +64,7 @@ func TestE8_DurableActorsAreOperated(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "zones")
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "./testdata/zones").CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	database := nodetest.Postgres(t)
+	database := pgtest.URL(t)
 	env := []string{
 		longPause, "KITH_STORE_URL=" + database, "KITH_AUTH_HS256_SECRET=" + secret, "KITH_AUTH_API_KEYS=" + nodetest.Key, "KITH_CLUSTER_SECRET=" + secret,
 		"KITH_REDIS_URL=" + servers.Shared(t, servers.RedisVariable), "KITH_REDIS_STAGE=zones-" + strings.ToLower(rand.Text()[:12]),

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store/postgres"
+	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/s3test"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
@@ -20,7 +21,7 @@ func TestArchive_ANodeWithoutTheLeaseWritesObjects(t *testing.T) {
 		name, value, _ := strings.Cut(variable, "=")
 		t.Setenv(name, value)
 	}
-	db, err := postgres.Open(ctx, nodetest.Postgres(t), postgres.Options{Logger: log, History: postgres.HistoryOptions{ArchiveURL: bucket.URL}})
+	db, err := postgres.Open(ctx, pgtest.URL(t), postgres.Options{Logger: log, History: postgres.HistoryOptions{ArchiveURL: bucket.URL}})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, db.Close()) }()
 	ann, _, err := db.Ensure(ctx, "ann", 1)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/store/postgres"
+	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
@@ -31,7 +32,7 @@ func (l *hangingLeases) Lease(ctx context.Context, name, holder string, ttl time
 func TestLead_AJobMovesWhenItsLeaderLosesTheDatabase(t *testing.T) {
 	t.Parallel()
 	cfg, log := nodetest.Config(t), slog.New(slog.DiscardHandler)
-	cfg.Store.URL = nodetest.Postgres(t)
+	cfg.Store.URL = pgtest.URL(t)
 	var running atomic.Int32 // sum of the ids of the leaders
 	compete := func(id int32) (*hangingLeases, func()) {
 		db, err := postgres.Open(t.Context(), cfg.Store.URL, postgres.Options{Logger: log})

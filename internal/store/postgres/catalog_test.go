@@ -43,7 +43,7 @@ const definedObjects = `SELECT kind, parent, name, shape, replace(coalesce(CASE 
 func TestCatalogIsCurrent(t *testing.T) {
 	t.Parallel()
 	for _, s := range []schema{storeSchema, historySchema} {
-		ctx, address := t.Context(), pgtest.URL(t)
+		ctx, address := t.Context(), pgtest.Empty(t)
 		pool := must(sql.Open("pgx", address))
 		require.NoError(t, must(database.NewStore(database.DialectPostgres, s.versionTable)).CreateVersionTable(ctx, pool))
 		require.NoError(t, pool.Close())
@@ -280,7 +280,7 @@ func TestO4_EverySequenceIsRaisedOrRefused(t *testing.T) {
 // The database was moved under one release, and is first opened by the next.
 func TestO4_AMigrationCanBeRecordedAfterAMove(t *testing.T) {
 	t.Parallel()
-	address := pgtest.URL(t)
+	address := pgtest.Empty(t)
 	createSchema(t, address, 13)
 	pgtest.Exec(t, address, "ALTER SEQUENCE kith_version_id_seq RESTART")
 	open(t, address, patient)
@@ -289,7 +289,7 @@ func TestO4_AMigrationCanBeRecordedAfterAMove(t *testing.T) {
 func TestO5_DeletionHidesArchivedFixesAfterAMove(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	for name, o := range map[string]Options{"one server": patient, "two": {Timeout: patient.Timeout, History: HistoryOptions{URL: pgtest.URL(t)}}} {
+	for name, o := range map[string]Options{"one server": patient, "two": {Timeout: patient.Timeout, History: HistoryOptions{URL: pgtest.Empty(t)}}} {
 		address, bucket := pgtest.URL(t), s3test.New(t)
 		w := newWalkers(t, withArchive(open(t, address, o), bucket, o.Timeout), 1)
 		w.add(10)
@@ -329,7 +329,7 @@ func TestO6_FunctionsAreBoundToTheirSchema(t *testing.T) {
 
 func TestARoleThatOwnsNothingStillOpens(t *testing.T) {
 	t.Parallel()
-	address, limited := pgtest.URL(t), pgtest.Role(t)
+	address, limited := pgtest.Empty(t), pgtest.Role(t)
 	d := newDamaged(t, address)
 	schema, role := d.list("SELECT current_schema()::text")[0], must(url.Parse(limited)).User.Username()
 	d.exec(fmt.Sprintf(`GRANT USAGE ON SCHEMA %s TO %s; GRANT ALL ON ALL TABLES IN SCHEMA %[1]s TO %[2]s;
@@ -361,7 +361,7 @@ func TestRepairBesideADumpAndARunningNode(t *testing.T) {
 // Only the newer release knows its functions, and the data that they maintain.
 func TestANewerSchemaIsNotChangedBack(t *testing.T) {
 	t.Parallel()
-	ctx, address := t.Context(), pgtest.URL(t)
+	ctx, address := t.Context(), pgtest.Empty(t)
 	require.NoError(t, must(Open(future(ctx, storeSchema, migration.Current), address, patient)).Close())
 	const body = "BEGIN RETURN NULL; END"
 	d := &damaged{t, address, connect(t, address, "DROP INDEX lookout_day; CREATE OR REPLACE FUNCTION note_sos() RETURNS trigger LANGUAGE plpgsql AS '"+body+"'")}

@@ -109,7 +109,7 @@ func TestG11_ListsEqualTheTable(t *testing.T) {
 
 func TestG11_AnUpgradeBuildsTheLists(t *testing.T) {
 	t.Parallel()
-	ctx, address := t.Context(), pgtest.URL(t)
+	ctx, address := t.Context(), pgtest.Empty(t)
 	p := must(goose.NewProvider(goose.DialectPostgres, must(sql.Open("pgx", address)), must(fs.Sub(migrations, "migrations")), goose.WithTableName("kith_version")))
 	must(p.UpTo(ctx, 10))
 	require.NoError(t, p.Close())
@@ -144,7 +144,7 @@ func TestAnArrivalIsNotToldToAFriendWhoWasBlockedWhileItWaited(t *testing.T) {
 	go func() { done <- db.Observe(ctx, []*model.Observation{arrival}, store.AlertRules{Now: now}) }()
 	r := rivals{dbs: [2]*DB{db}}
 	require.Eventually(t, func() bool {
-		return r.count("pg_locks WHERE NOT granted AND classid = $1 AND objid = $2", db.schema, sqlstore.FirstUser+int(cy)) > 0
+		return r.count("pg_locks l JOIN pg_database d ON d.oid = l.database WHERE datname = current_database() AND NOT granted AND classid = $1 AND objid = $2", db.schema, sqlstore.FirstUser+int(cy)) > 0
 	}, time.Minute, 5*time.Millisecond)
 	must(db.Do(ctx, store.Block, ann, bob, now))
 	require.NoError(t, db.foldLists(ctx, []int64{int64(ann)}))

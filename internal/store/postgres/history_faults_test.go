@@ -164,7 +164,7 @@ func compactForever(address string) {
 
 func TestS4_KilledWhileHistoryMoves(t *testing.T) {
 	t.Parallel()
-	address, bucket := pgtest.URL(t), s3test.New(t)
+	address, bucket := pgtest.Empty(t), s3test.New(t)
 	w := newWalkers(t, withArchive(unconverted(t, address), bucket, time.Minute), 6)
 	w.addWith(w.db.appendOld, 150)
 	// run starts a process, and kills it at a step or, for "upload", once an object is stored but not in the catalog.
@@ -386,7 +386,7 @@ func TestAnUploadThatEndsDuringItsRemovalIsRemovedAgain(t *testing.T) {
 
 func TestSeveralProcessesCompactAtOnce(t *testing.T) {
 	t.Parallel()
-	address, bucket := pgtest.URL(t), s3test.New(t)
+	address, bucket := pgtest.Empty(t), s3test.New(t)
 	w := newWalkers(t, withArchive(unconverted(t, address), bucket, time.Minute), 4)
 	w.addWith(w.db.appendOld, 100)
 	var all sync.WaitGroup
@@ -413,7 +413,7 @@ func TestSeveralProcessesCompactAtOnce(t *testing.T) {
 // A conversion reads the old table on a second connection while it holds the lock of history.
 func TestASlowConversionIsNotTakenForAStalledNode(t *testing.T) {
 	t.Parallel()
-	ctx, address := t.Context(), pgtest.URL(t)
+	ctx, address := t.Context(), pgtest.Empty(t)
 	w := newWalkers(t, unconverted(t, address), 1)
 	w.addWith(w.db.appendOld, 10)
 	first, second := open(t, address, patient), open(t, address, patient)
@@ -488,7 +488,7 @@ func TestOnlyClosedHoursArePacked(t *testing.T) {
 
 func TestHistoryBelongsToOneStore(t *testing.T) {
 	t.Parallel()
-	ctx, address, own := t.Context(), pgtest.URL(t), pgtest.URL(t)
+	ctx, address, own := t.Context(), pgtest.URL(t), pgtest.Empty(t)
 	at := func(history string) Options { return Options{History: HistoryOptions{URL: history}, Wait: true} }
 	require.NoError(t, must(Open(ctx, address, Options{})).Close())
 	db := open(t, address, at(own)) // the unused tables are replaced
@@ -497,7 +497,7 @@ func TestHistoryBelongsToOneStore(t *testing.T) {
 	require.Zero(t, number(t, address, "SELECT count(to_regclass('history_fresh'))"))
 
 	require.ErrorIs(t, errOf(Open(ctx, address, at(""))), errHistoryElsewhere)
-	require.ErrorIs(t, errOf(Open(ctx, address, at(pgtest.URL(t)))), errHistoryElsewhere)
+	require.ErrorIs(t, errOf(Open(ctx, address, at(pgtest.Empty(t)))), errHistoryElsewhere)
 	require.ErrorIs(t, errOf(Open(ctx, pgtest.URL(t), at(own))), errForeignHistory)
 
 	// The store is restored to a time before bob existed.
@@ -507,6 +507,6 @@ func TestHistoryBelongsToOneStore(t *testing.T) {
 	used := pgtest.URL(t)
 	db = open(t, used, Options{})
 	require.NoError(t, db.Append(ctx, fixes(newUser(t, db, "ann"), 0, 5)))
-	require.ErrorIs(t, errOf(Open(ctx, used, at(pgtest.URL(t)))), errHistoryLeft)
+	require.ErrorIs(t, errOf(Open(ctx, used, at(pgtest.Empty(t)))), errHistoryLeft)
 	require.Len(t, readAll(t, open(t, used, at(strings.Replace(used, "postgres://", "postgresql://", 1))), 1), 5)
 }

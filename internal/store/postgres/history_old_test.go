@@ -42,7 +42,7 @@ func TestTheOldTableIsConvertedBeforeHistoryIsUsed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			address := pgtest.URL(t)
+			address := pgtest.Empty(t)
 			w := newWalkers(t, unconverted(t, address), 2)
 			w.addWith(w.db.appendOld, 50)
 			require.True(t, must(open(t, address, Options{}).HistoryStatus(t.Context())).Converting, "a command that needs no history")

@@ -35,7 +35,7 @@ func requireShort(t *testing.T, db *DB, q store.ShortQuery, whole ...bool) {
 func TestQueryShortEqualsQueryInEachTier(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	db := withArchive(unconverted(t, pgtest.URL(t)), s3test.New(t), time.Minute)
+	db := withArchive(unconverted(t, pgtest.Empty(t)), s3test.New(t), time.Minute)
 	w := newWalkers(t, db, 2)
 	users := []presence.UserID{w.users[1], newUser(t, db, "idle"), w.users[0]}
 	all := store.ShortQuery{Users: users, Limit: store.MaxPage}

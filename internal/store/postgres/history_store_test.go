@@ -29,7 +29,7 @@ func copyOf(t *testing.T, address string) string {
 
 func TestO10_CopyOfTheStoreIsRefused(t *testing.T) {
 	t.Parallel()
-	ctx, address, own := t.Context(), pgtest.Database(t, "template0"), pgtest.URL(t)
+	ctx, address, own := t.Context(), pgtest.Database(t, "template0"), pgtest.Empty(t)
 	w := newWalkers(t, open(t, address, apart(own)), 2)
 	w.add(10)
 	require.NoError(t, w.db.Close())
@@ -54,7 +54,7 @@ func ageStore(t *testing.T, own string) {
 
 func TestG12_AdoptionBarsThePreviousStore(t *testing.T) {
 	t.Parallel()
-	ctx, address, own := t.Context(), pgtest.Database(t, "template0"), pgtest.URL(t)
+	ctx, address, own := t.Context(), pgtest.Database(t, "template0"), pgtest.Empty(t)
 	w := newWalkers(t, open(t, address, apart(own)), 1)
 	w.add(10)
 	require.NoError(t, w.db.Close())
@@ -93,7 +93,7 @@ func TestG12_AdoptionBarsThePreviousStore(t *testing.T) {
 
 func TestG12_UpgradeRecordsTheOriginal(t *testing.T) {
 	t.Parallel()
-	ctx, address, own := t.Context(), pgtest.Database(t, "template0"), pgtest.URL(t)
+	ctx, address, own := t.Context(), pgtest.Database(t, "template0"), pgtest.Empty(t)
 	require.NoError(t, must(Open(ctx, address, apart(own))).Close())
 	early := copyOf(t, address)
 	w := newWalkers(t, open(t, address, apart(own)), 1)
@@ -123,7 +123,7 @@ func TestG12_UpgradeRecordsTheOriginal(t *testing.T) {
 // The role may not call pg_control_system, which the test revokes on its own server.
 func TestG12_PhysicalCopyAndFailover(t *testing.T) {
 	t.Parallel()
-	ctx, own, dir := t.Context(), pgtest.URL(t), servers.Dir(t)
+	ctx, own, dir := t.Context(), pgtest.Empty(t), servers.Dir(t)
 	started := func(p *servers.Process, address string, err error) (*servers.Process, string) {
 		require.NoError(t, err)
 		t.Cleanup(p.KillAll)

@@ -148,8 +148,8 @@ func moveAtRandom(ctx context.Context, db *DB, r *rand.Rand) error {
 func TestContract_Tiers(t *testing.T) {
 	t.Parallel()
 	plain := func(t *testing.T) *DB { return open(t, pgtest.URL(t), Options{}) }
-	old := func(t *testing.T) *DB { return unconverted(t, pgtest.URL(t)) }
-	accounts, history := pgtest.URL(t), pgtest.URL(t)
+	old := func(t *testing.T) *DB { return unconverted(t, pgtest.Empty(t)) }
+	accounts, history := pgtest.URL(t), pgtest.Empty(t)
 	apart := reopener(t, accounts, Options{History: HistoryOptions{URL: history}}, accounts, history)
 	for name, c := range map[string]struct {
 		open func(*testing.T) *DB

@@ -51,7 +51,7 @@ func future(ctx context.Context, s schema, oldest migration.Release) context.Con
 // A node refuses a newer schema that lacks one of its own objects.
 func TestMigrationsKeepTheObjectsOfThePreviousRelease(t *testing.T) {
 	t.Parallel()
-	address := pgtest.URL(t)
+	address := pgtest.Empty(t)
 	objectsAt := func(version int) []catalog.Object {
 		createSchema(t, address, int64(version))
 		rows := must(connect(t, address, "").Query(t.Context(), definedObjects))
@@ -66,7 +66,7 @@ func TestMigrationsKeepTheObjectsOfThePreviousRelease(t *testing.T) {
 }
 
 func TestFirstSchemaIsMigrated(t *testing.T) {
-	ctx, address := t.Context(), pgtest.URL(t)
+	ctx, address := t.Context(), pgtest.Empty(t)
 	createSchema(t, address, 1)
 	pgtest.Exec(t, address, `INSERT INTO "user" (public, created) VALUES ('ann', 1)`)
 
@@ -79,7 +79,7 @@ func TestFirstSchemaIsMigrated(t *testing.T) {
 
 // Earlier releases read the version table with goose.
 func TestGooseAcceptsTheVersionTable(t *testing.T) {
-	address := pgtest.URL(t)
+	address := pgtest.Empty(t)
 	open(t, address, Options{})
 	p := must(goose.NewProvider(goose.DialectPostgres, must(sql.Open("pgx", address)), must(fs.Sub(migrations, "migrations")), goose.WithTableName("kith_version")))
 	defer func() { _ = p.Close() }()
@@ -119,7 +119,7 @@ func TestIndexesOnEarlierTablesAreDeferred(t *testing.T) {
 // A node waits for the migration lock inside a transaction, while another node creates the tables.
 func TestVersionIsCurrentAfterAWaitInATransaction(t *testing.T) {
 	t.Parallel()
-	ctx, address := t.Context(), pgtest.URL(t)
+	ctx, address := t.Context(), pgtest.Empty(t)
 	db := must(sql.Open("pgx", address))
 	defer db.Close()
 	tx := must(db.BeginTx(ctx, &sql.TxOptions{Isolation: sql.LevelReadCommitted}))
@@ -185,7 +185,7 @@ func TestNewerSchemaOpensIfItPermitsThisRelease(t *testing.T) {
 	for _, s := range []schema{storeSchema, historySchema} {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
-			ctx, address, o := t.Context(), pgtest.URL(t), Options{History: HistoryOptions{URL: pgtest.URL(t)}}
+			ctx, address, o := t.Context(), pgtest.Empty(t), Options{History: HistoryOptions{URL: pgtest.Empty(t)}}
 			at := map[schema]string{storeSchema: address, historySchema: o.History.URL}[s]
 			require.NoError(t, must(Open(future(ctx, s, migration.Current), address, o)).Close())
 			db := open(t, address, o)
@@ -201,7 +201,7 @@ func TestNewerSchemaOpensIfItPermitsThisRelease(t *testing.T) {
 
 func TestG14_RefusalLeavesBothSchemasAsTheyAre(t *testing.T) {
 	t.Parallel()
-	ctx, address, history, foreign := t.Context(), pgtest.URL(t), pgtest.URL(t), pgtest.URL(t)
+	ctx, address, history, foreign := t.Context(), pgtest.Empty(t), pgtest.Empty(t), pgtest.Empty(t)
 	at := func(url string) Options { return Options{History: HistoryOptions{URL: url}} }
 	require.NoError(t, must(Open(ctx, address, at(history))).Close())
 	require.NoError(t, must(Open(ctx, foreign, Options{})).Close())
@@ -212,7 +212,7 @@ func TestG14_RefusalLeavesBothSchemasAsTheyAre(t *testing.T) {
 		require.Equal(t, facts.NewestSchema, facts.Schema)
 	}
 	refused(at(foreign), "history of another store")
-	refused(at(pgtest.URL(t)), "in another database")
+	refused(at(pgtest.Empty(t)), "in another database")
 	refused(Options{}, "in another database")
 	refused(at(pgtest.Role(t, "NOLOGIN")), "check the user and password")
 	ctx = migration.WithAdmission(ctx, func(context.Context) error { return errors.New("not admitted") })

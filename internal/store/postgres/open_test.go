@@ -136,9 +136,9 @@ func TestClientParametersOfLibpqAreAccepted(t *testing.T) {
 
 func TestInspectReadsTheSchemaThatOpenUses(t *testing.T) {
 	t.Parallel()
-	other := pgtest.URL(t)
+	other := pgtest.Empty(t)
 	require.True(t, must(open(t, other, Options{}).Lease(t.Context(), "job", "other", time.Hour)))
-	u := must(url.Parse(pgtest.URL(t)))
+	u := must(url.Parse(pgtest.Empty(t)))
 	query := u.Query()
 	query.Set("search_path", query.Get("search_path")+","+must(url.Parse(other)).Query().Get("search_path"))
 	u.RawQuery = query.Encode()
@@ -149,7 +149,7 @@ func TestInspectReadsTheSchemaThatOpenUses(t *testing.T) {
 	require.Empty(t, must(open(t, u.String(), Options{}).LeaseHolder(t.Context(), "job")))
 	require.Equal(t, facts.NewestSchema, must(Inspect(t.Context(), u.String())).Schema)
 
-	occupied := pgtest.URL(t)
+	occupied := pgtest.Empty(t)
 	pgtest.Exec(t, occupied, "CREATE TABLE room ()")
 	require.ErrorContains(t, errOf(Inspect(t.Context(), occupied)), "a database of its own")
 }

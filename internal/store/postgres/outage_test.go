@@ -232,7 +232,7 @@ func TestBlackHoleIsUnavailableAndHeals(t *testing.T) {
 }
 
 func TestG4_ErrorsHideValues(t *testing.T) {
-	address := pgtest.URL(t)
+	address := pgtest.Empty(t)
 	db := unconverted(t, address) // that table has readable positions
 	ann := newUser(t, db, "ann")
 	for _, check := range []string{"lat = 0", "lat::text::boolean"} {
@@ -255,7 +255,7 @@ func TestG4_BadURLsAreNotQuoted(t *testing.T) {
 }
 
 func TestOpenSaysWhatToDo(t *testing.T) {
-	address := pgtest.URL(t)
+	address := pgtest.Empty(t)
 	refused := func(advice string, change func(*url.URL)) {
 		u := must(url.Parse(address))
 		change(u)

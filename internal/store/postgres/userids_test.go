@@ -18,7 +18,7 @@ import (
 // The server returns at the same address with its files of an earlier time, which looks like a failover.
 func TestIDsAreNotReusedAfterARestoreInPlace(t *testing.T) {
 	t.Parallel()
-	ctx, own, dir := t.Context(), pgtest.URL(t), filepath.Join(servers.Dir(t), "store")
+	ctx, own, dir := t.Context(), pgtest.Empty(t), filepath.Join(servers.Dir(t), "store")
 	server, address, err := servers.Postgres(ctx, dir, servers.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { server.KillAll() })
@@ -52,7 +52,7 @@ func TestIDsAreNotReusedAfterARestoreInPlace(t *testing.T) {
 
 func TestImportsAndSingleServersSkipLostIDs(t *testing.T) {
 	t.Parallel()
-	for name, history := range map[string]string{"one server": "", "two": pgtest.URL(t)} {
+	for name, history := range map[string]string{"one server": "", "two": pgtest.Empty(t)} {
 		ctx, address := t.Context(), pgtest.URL(t)
 		db := open(t, address, Options{Timeout: patient.Timeout, History: HistoryOptions{URL: history}})
 		lose := func() {
@@ -72,7 +72,7 @@ func TestImportsAndSingleServersSkipLostIDs(t *testing.T) {
 
 func TestUsersAreCreatedWithoutHistoryUnlessTheStoreHasRestarted(t *testing.T) {
 	t.Parallel()
-	db := open(t, pgtest.URL(t), Options{Timeout: patient.Timeout, History: HistoryOptions{URL: pgtest.URL(t)}})
+	db := open(t, pgtest.URL(t), Options{Timeout: patient.Timeout, History: HistoryOptions{URL: pgtest.Empty(t)}})
 	for i := range 3 {
 		require.EqualValues(t, i+1, newUser(t, db, fmt.Sprint("user-", i)), "no id is skipped")
 	}

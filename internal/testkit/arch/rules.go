@@ -125,6 +125,7 @@ var Folders = []Folder{
 	{Path: "internal/domain/ending", Job: "what restores, imports and lists do about access that has ended, between the operator and the store", May: []string{"presence"}},
 	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"internal/store", "internal/work/job", "internal/work/task"}, Test: []string{"internal/store/sqlite", "presence"}},
 	{Path: "internal/testkit/sqlitetest", Job: "an empty SQLite store for each test", May: []string{"internal/store/sqlite"}},
+	{Path: "internal/testkit/pgtest/migrate", Job: "migrates the template of pgtest", May: []string{"internal/store/postgres"}},
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
 	{
 		Path: "internal/store/sqlite", Job: "the store in one file",

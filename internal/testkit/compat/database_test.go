@@ -29,7 +29,7 @@ func newDatabase(t *testing.T, format string) database {
 		return database{"sqlite", file, "sqlite:" + file, `SELECT '"' || group_concat(c.name, '", "') || '" FROM "' || t.name || '"'
 			FROM sqlite_schema t, pragma_table_info(t.name) c WHERE t.type = 'table' GROUP BY t.name`}
 	}
-	url := pgtest.URL(t)
+	url := pgtest.Empty(t)
 	return database{"pgx", url, url, `SELECT string_agg(quote_ident(column_name), ', ') || ' FROM ' || quote_ident(table_name)
 		FROM information_schema.columns WHERE table_schema = current_schema() GROUP BY table_name`}
 }

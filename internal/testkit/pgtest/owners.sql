@@ -20,7 +20,8 @@ BEGIN
     RETURN ARRAY(
         WITH locks AS MATERIALIZED (
             SELECT classid = 'counter'::regclass AS reservation, objid::integer::bigint AS key, mode = 'ExclusiveLock' AS alone, pid = pg_backend_pid() AS own
-            FROM pg_locks WHERE locktype = 'advisory' AND granted AND classid IN ('counter'::regclass::oid, current_schema()::regnamespace::oid))
+            FROM pg_locks WHERE locktype = 'advisory' AND granted AND classid IN ('counter'::regclass::oid, current_schema()::regnamespace::oid)
+                AND database = (SELECT oid FROM pg_database WHERE datname = current_database())) -- copies of the template have the same ids
         SELECT CASE
             WHEN key = 4 THEN CASE WHEN alone THEN 'exclusive accounts' ELSE 'shared accounts' END
             WHEN key >= 5 AND alone THEN 'user ' || key - 5

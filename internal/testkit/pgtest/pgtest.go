@@ -16,10 +16,10 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
-// URL creates a schema on the server that KITH_TEST_POSTGRES names and returns a URL that
-// selects it. A schema is much cheaper than a database. It is dropped when the test ends.
-// Without a server the test is skipped.
-func URL(t testing.TB) string {
+// Empty creates a schema without tables on the server that KITH_TEST_POSTGRES names, and returns a URL
+// that selects it. It is for tests of migrations, and for history.url. The schema is dropped when
+// the test ends. Without a server the test is skipped.
+func Empty(t testing.TB) string {
 	t.Helper()
 	server := servers.Shared(t, servers.PostgresVariable)
 	u, err := url.Parse(server)
@@ -27,13 +27,17 @@ func URL(t testing.TB) string {
 	schema := "test_" + strings.ToLower(rand.Text())
 	Exec(t, server, "CREATE SCHEMA "+schema)
 	t.Cleanup(func() { Exec(t, server, "DROP SCHEMA "+schema+" CASCADE") })
+	return withSchema(*u, schema)
+}
+
+func withSchema(u url.URL, schema string) string {
 	query := u.Query()
 	query.Set("search_path", schema)
 	u.RawQuery = query.Encode()
 	return u.String()
 }
 
-// Role is like URL, but creates an ordinary role that owns the schema, and returns a URL
+// Role is like Empty, but creates an ordinary role that owns the schema, and returns a URL
 // without search_path. Each of alter completes the statement ALTER ROLE name.
 func Role(t testing.TB, alter ...string) string {
 	t.Helper()

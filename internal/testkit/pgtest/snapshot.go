@@ -1,6 +1,7 @@
 package pgtest
 
 import (
+	"net/url"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -28,8 +29,8 @@ SELECT format($q$SET search_path = %1$I; SET session_replication_role = replica;
 	END $$;$q$, current_schema(), array_agg(oid)) || string_agg(pg_temp.restore(oid, relkind), '')
 FROM pg_class WHERE relnamespace = current_schema()::regnamespace AND relkind IN ('r', 'S')`
 
-// Snapshot records the contents of the schema that address, a result of URL or Role, selects.
-// The returned function restores them, which is much cheaper than migrating a new schema.
+// Snapshot records the contents of the schema that address, a result of URL, Empty or Role, selects.
+// The returned function restores them, which is cheaper than a new store.
 func Snapshot(t testing.TB, address string) (restore func(testing.TB)) {
 	t.Helper()
 	conn, err := pgx.Connect(t.Context(), address)
@@ -38,5 +39,9 @@ func Snapshot(t testing.TB, address string) (restore func(testing.TB)) {
 	results, err := conn.PgConn().Exec(t.Context(), restoreScript).ReadAll()
 	require.NoError(t, err)
 	script := string(results[1].Rows[0][0])
-	return func(t testing.TB) { Exec(t, servers.Shared(t, servers.PostgresVariable), script) }
+	// The script needs a superuser.
+	admin, err := url.Parse(servers.Shared(t, servers.PostgresVariable))
+	require.NoError(t, err)
+	admin.Path = "/" + conn.Config().Database
+	return func(t testing.TB) { Exec(t, admin.String(), script) }
 }
