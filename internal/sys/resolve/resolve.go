@@ -111,8 +111,7 @@ func (c *cache) run(resolver *net.Resolver, host string, e *entry, l *lookup) {
 	if denied(l.err) {
 		// A lookup tries several search domains, and by default one denial hides the failure of another
 		// query. A strict lookup cannot come first: a broken search domain would hide a working one.
-		strict := net.Resolver{PreferGo: resolver.PreferGo, Dial: resolver.Dial, StrictErrors: true}
-		l.addresses, l.err = strict.LookupHost(ctx, host)
+		l.addresses, l.err = strict(resolver).LookupHost(ctx, host)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/net/dns/dnsmessage"
 
 	"github.com/kith-nearby/kith/internal/testkit/dnstest"
 )
@@ -61,8 +62,21 @@ func TestHost_TheLastAddressServesUntilThereIsAnotherAnswer(t *testing.T) {
 // A lookup consists of several queries, one for each search domain and type of address. By default,
 // Go reports the denial of one although the query that matters has failed.
 func TestHost_ADenialBesideAFailureIsNotBelieved(t *testing.T) {
-	dns := dnstest.Start(t, dnstest.Answer{IP: "127.0.0.7"})
-	require.Equal(t, []string{"127.0.0.7"}, settled(t, dns.Name))
-	dns.Set(dnstest.Answer{Code: dnstest.Failure.Code, Delay: patience / 10, OnlyA: true})
-	require.Equal(t, []string{"127.0.0.7"}, settled(t, dns.Name))
+	for name, failure := range map[string]dnstest.Answer{
+		"SERVFAIL":         dnstest.Failure,
+		"REFUSED":          {Code: dnsmessage.RCodeRefused},
+		"NOTIMP":           {Code: dnsmessage.RCodeNotImplemented},
+		"FORMERR":          {Code: dnsmessage.RCodeFormatError},
+		"a lame referral":  {NoRecursion: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dns := dnstest.Start(t, dnstest.Answer{IP: "127.0.0.7"})
+			require.Equal(t, []string{"127.0.0.7"}, settled(t, dns.Name))
+			failure.Delay, failure.OnlyA = patience/10, true
+			dns.Set(failure)
+			require.Equal(t, []string{"127.0.0.7"}, settled(t, dns.Name))
+			dns.Set(dnstest.NoSuchName)
+			require.Empty(t, settled(t, dns.Name))
+		})
+	}
 }

@@ -23,6 +23,8 @@ type Answer struct {
 	Delay time.Duration // as if an earlier name server were silent
 	// OnlyA limits Code and Delay to queries for IPv4 addresses. The others are denied at once.
 	OnlyA bool
+	// NoRecursion makes it a server that only knows its own zones.
+	NoRecursion bool
 }
 
 // The answers of a server that is down, and of one that does not know the name.
@@ -105,7 +107,7 @@ func (s *Server) serve() {
 
 func (a Answer) to(query *dnsmessage.Message) *dnsmessage.Message {
 	reply := &dnsmessage.Message{Questions: query.Questions}
-	reply.Header = dnsmessage.Header{ID: query.ID, Response: true, RecursionAvailable: true, RCode: a.Code}
+	reply.Header = dnsmessage.Header{ID: query.ID, Response: true, RecursionAvailable: !a.NoRecursion, RCode: a.Code}
 	if q := query.Questions[0]; a.IP != "" && q.Type == dnsmessage.TypeA {
 		reply.Answers = []dnsmessage.Resource{{
 			Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class}, Body: &dnsmessage.AResource{A: netip.MustParseAddr(a.IP).As4()},
