@@ -32,5 +32,6 @@
 //	W9  In a cluster, a process checks only its own users and the views that no running
 //	    node has taken over. It ends no such view while a running node is unreachable.
 //	W10 The first attempt of an SOS waits for no pause, and for no event but earlier ones of
-//	    its sequence. Its retries wait only for the pauses that such events have caused.
+//	    its sequence. Its retries wait only for the pauses that such events have caused,
+//	    and otherwise at most a minute.
 package webhook

@@ -76,6 +76,7 @@ type sender struct {
 	failures  int       // in a row
 	last      time.Time // when an event was sent last
 	back      time.Time // when the receiver was back last: what was refused before is due
+	proven    bool      // the receiver has accepted an event since run began
 	backoff   backoff
 	sos       sosLane
 	warned    time.Time // when throttling was last logged
@@ -110,7 +111,7 @@ func (s *sender) run(ctx context.Context) {
 	s.jobs, s.workers = make(chan *store.Event, maxRequests), 0
 	defer s.working.Wait()
 	defer close(s.jobs)
-	s.back = s.now()
+	s.back, s.proven = s.now(), false
 	for ctx.Err() == nil {
 		began := time.Now()
 		wait := s.round(ctx)
@@ -267,13 +268,18 @@ func (s *sender) awaitSlot(expired <-chan time.Time) bool {
 
 // due is when to send an event.
 func (s *sender) due(e *store.Event) time.Time {
-	due := time.UnixMilli(int64(e.Due))
-	switch probe := s.last.Add(awayProbe); {
-	case e.Tries == 0: // due is by the clock of the node that queued it, which may be ahead
+	if e.Tries == 0 { // Due is by the clock of the node that queued it, which may be ahead
 		return time.Time{}
-	case due.Add(-retryDelay(e)).Before(s.back):
+	}
+	due := time.UnixMilli(int64(e.Due))
+	failed := due.Add(-retryDelay(e))
+	if failed.Before(s.back) {
 		return s.back
-	case s.away() && probe.Before(due):
+	}
+	if ofSOS(e) && due.Sub(failed) > maxSOSDelay {
+		due = failed.Add(maxSOSDelay)
+	}
+	if probe := s.last.Add(awayProbe); s.away() && probe.Before(due) {
 		return probe
 	}
 	return due
@@ -316,7 +322,7 @@ func (s *sender) note(r *result) {
 			s.back = now
 			s.log.Info("a webhook is accepting events again", "webhook", s.label())
 		}
-		s.failures = 0
+		s.failures, s.proven = 0, true
 		return
 	}
 	s.metrics.events.WithLabelValues(s.label(), "refused").Inc()
@@ -329,6 +335,9 @@ func (s *sender) note(r *result) {
 		return
 	}
 	s.failures++
+	if !s.proven { // the failures before a restart or a change of the leader count too
+		s.failures = max(s.failures, min(e.Tries+1, awayAfter))
+	}
 	if s.away() && unreachable(r.err) {
 		s.backoff.pause(now, minPause)
 	}

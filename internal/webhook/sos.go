@@ -12,6 +12,8 @@ import (
 const (
 	maxRequests = 2 * Slots // to one endpoint at a time
 	retrySlots  = Slots / 2 // for retries of an SOS, so that they leave room for a new one
+	// maxSOSDelay limits Retries for an SOS, even if the endpoint accepts all other events.
+	maxSOSDelay = time.Minute
 )
 
 // sosLane paces the events of an SOS apart from the others (W10).

@@ -134,3 +134,27 @@ func TestW10_AnSOSIsRetriedDuringThePauseOfOtherEvents(t *testing.T) {
 		require.Equal(t, 3, sos)
 	})
 }
+
+func TestW10_AnSOSIsRetriedEveryMinute(t *testing.T) {
+	for name, meanwhile := range map[string]func(*stage){
+		"after a restart":            func(s *stage) { s.kill(); s.open(s.db) },
+		"by another node":            func(s *stage) { s.joinCluster() },
+		"while other events succeed": func(s *stage) { s.set(20, 21, true) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			u := &unwell{rest: http.StatusOK, sos: http.StatusBadGateway}
+			play(t, 24, nil, func(s *stage) {
+				s.flood(u)
+				s.sos(1, true)
+				time.Sleep(10 * time.Minute)
+				meanwhile(s)
+				synctest.Sleep(5 * time.Second)
+				u.answerSOS(http.StatusOK)
+				before, _ := u.attempts(wire.UserSOS)
+				synctest.Sleep(time.Minute)
+				after, _ := u.attempts(wire.UserSOS)
+				require.Equal(t, before+1, after)
+			})
+		})
+	}
+}

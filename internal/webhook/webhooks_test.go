@@ -256,6 +256,25 @@ func TestW3_AReceiverThatWasAwayCatchesUp(t *testing.T) {
 	})
 }
 
+// A restart forgets the count of failures, and a few events do not add up to it again.
+func TestW3_AReceiverIsProbedAfterARestart(t *testing.T) {
+	r := newReceiver(t)
+	r.answer = func(*wire.Event) int { return 0 }
+	play(t, 4, r, func(s *stage) {
+		s.set(1, 2, true)
+		s.set(3, 4, true)
+		time.Sleep(20 * time.Minute)
+		s.kill()
+		s.open(s.db)
+		time.Sleep(5 * time.Second)
+		r.mu.Lock()
+		r.answer = nil
+		r.mu.Unlock()
+		time.Sleep(awayProbe)
+		require.Len(t, r.events(), 2)
+	})
+}
+
 // TestW1_RetriesComeAtTheirTimes: one event is refused for ever, and others are not.
 func TestW1_RetriesComeAtTheirTimes(t *testing.T) {
 	r := newReceiver(t)
