@@ -146,7 +146,44 @@ func TestBalancerTakesAnSOSPastANodeThatHasJustFrozen(t *testing.T) {
 			}
 		})
 		frozen.Store(true)
-		require.Equal(t, callEach(t, c, map[string]string{"/v1/me/sos": "POST"}), served.Load())
+		began := time.Now()
+		routes := map[string]string{"/v1/me/sos": "POST", "/v1/me/choices": "POST", "/in/key": "POST", "/in/key?alarm=sos": "GET"}
+		require.Equal(t, callEach(t, c, routes), served.Load())
+		require.Less(t, time.Since(began), 2*sosTimeout)
+	})
+}
+
+// sosTimeout is the longest that a balancer waits for a node before it takes an SOS to another.
+const sosTimeout = 4 * time.Second
+
+func TestBalancerWaitsForALongBacklog(t *testing.T) {
+	withEachBalancer(t, func(t *testing.T, opt Options) {
+		var served atomic.Int32
+		c := behind(t, opt, func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodPost {
+				served.Add(1)
+				n, _ := io.Copy(io.Discard, r.Body)
+				<-time.After(sosTimeout + time.Second)
+				fmt.Fprint(w, n)
+			}
+		})
+		var calls sync.WaitGroup
+		for _, size := range []int{10_000, 1_000_000} {
+			backlog := strings.Repeat("x", size)
+			chunked := io.MultiReader(strings.NewReader(backlog))
+			for _, body := range []io.Reader{strings.NewReader(backlog), chunked} {
+				calls.Go(func() {
+					resp, err := http.Post(c.URL+"/in/key", "application/json", body)
+					if assert.NoError(t, err) {
+						defer resp.Body.Close()
+						received, _ := io.ReadAll(resp.Body)
+						assert.Equal(t, fmt.Sprint(size), string(received))
+					}
+				})
+			}
+		}
+		calls.Wait()
+		require.EqualValues(t, 4, served.Load())
 	})
 }
 
