@@ -17,13 +17,17 @@ import (
 
 const slots = 16384
 
-// launchCluster starts three masters that share the slots.
-func launchCluster(tb testing.TB) []*process {
+// launchCluster starts three masters that share the slots. flags gives each further arguments.
+func launchCluster(tb testing.TB, flags ...func() []string) []*process {
 	tb.Helper()
 	ctx := context.Background()
 	nodes := make([]*process, 3)
 	for i := range nodes {
-		nodes[i] = launch(tb, "--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--cluster-node-timeout", "5000")
+		args := []string{"--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--cluster-node-timeout", "5000"}
+		for _, more := range flags {
+			args = append(args, more()...)
+		}
+		nodes[i] = launch(tb, args...)
 	}
 	for i, n := range nodes {
 		c := n.raw(tb)
@@ -32,7 +36,11 @@ func launchCluster(tb testing.TB) []*process {
 		require.NoError(tb, c.Do(ctx, "cluster", "set-config-epoch", i+1).Err())
 	}
 	for _, n := range nodes[1:] {
-		require.NoError(tb, nodes[0].raw(tb).ClusterMeet(ctx, "127.0.0.1", strconv.Itoa(n.port)).Err())
+		meet := []any{"cluster", "meet", "127.0.0.1", n.port}
+		if bus := n.raw(tb).ConfigGet(ctx, "cluster-port").Val()["cluster-port"]; bus != "0" {
+			meet = append(meet, bus)
+		}
+		require.NoError(tb, nodes[0].raw(tb).Do(ctx, meet...).Err())
 	}
 	for _, n := range nodes {
 		c := n.raw(tb)

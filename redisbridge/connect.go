@@ -39,7 +39,8 @@ func newConnector(t target, deadline time.Duration, connections, pipelines int) 
 	return connector{lines: l, settings: redis.UniversalOptions{
 		Addrs: t.addresses, Username: t.username, Password: t.password, DB: t.db,
 		MasterName: t.master, SentinelUsername: t.sentinelUsername, SentinelPassword: t.sentinelPassword,
-		Dialer: l.dialer(deadline, t.tls), Protocol: 2, DisableIdentity: true, MaxRetries: -1, DialerRetries: 1,
+		TLSConfig: t.tls, // the dialer does the handshake, but a cluster client chooses each server's port by this
+		Dialer:    l.dialer(deadline, t.tls), Protocol: 2, DisableIdentity: true, MaxRetries: -1, DialerRetries: 1,
 		DialTimeout: deadline, ReadTimeout: deadline, WriteTimeout: deadline, PoolTimeout: deadline,
 		ContextTimeoutEnabled: true, PoolSize: connections, PipelinePoolSize: pipelines,
 		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},

@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -172,5 +173,39 @@ func TestConnect_SentinelWithTLSAndUser(t *testing.T) {
 		c.close()
 		require.Equal(t, want, cause(err), host)
 		require.Equal(t, want == "", user == "kith")
+	}
+}
+
+// Such a cluster announces both ports of each server, and the scheme of the URL must choose.
+func TestConnect_RedisClusterWithTLSAndAPlainPort(t *testing.T) {
+	t.Parallel()
+	roots := x509.NewCertPool()
+	_, secure := tlsFlags(t, roots, "127.0.0.1") // one certificate, so that the servers trust each other
+	nodes := launchCluster(t, func() []string {
+		return append(slices.Clone(secure), "--tls-port", sparePort(t), "--cluster-port", sparePort(t), "--tls-cluster", "yes")
+	})
+	tlsPort := nodes[0].raw(t).ConfigGet(t.Context(), "tls-port").Val()["tls-port"]
+	for scheme, url := range map[string]string{"rediss": "rediss://127.0.0.1:" + tlsPort, "redis": nodes[0].url()} {
+		t.Run(scheme, func(t *testing.T) {
+			target, err := parseURL(url)
+			require.NoError(t, err)
+			if target.tls != nil {
+				target.tls.RootCAs = roots
+			}
+			registryClient := newClient(target, "{live}", 10*time.Second, nil)
+			defer registryClient.close()
+			server, err := registryClient.server(t.Context())
+			require.NoError(t, err)
+			require.NoError(t, server.Set(t.Context(), "{live}", "", 0).Err())
+
+			options := DefaultCacheOptions()
+			options.Deadline = 10 * time.Second
+			cacheServer := newCacheServer(&options, target)
+			defer cacheServer.close()
+			require.NoError(t, cacheServer.detect(t.Context()))
+			for key := range 20 { // on all servers
+				require.NoError(t, cacheServer.client.Load().redis.Set(t.Context(), strconv.Itoa(key), "", 0).Err())
+			}
+		})
 	}
 }
