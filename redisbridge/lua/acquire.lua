@@ -21,6 +21,7 @@ if holder then
     return {'held', text(t), '0', holder, repaired}
   end
 end
+ignoreMaxmemory(KEYS[3])
 local term = math.max((redis.call('GET', KEYS[2]) or 0) + 1, t)
 redis.call('SET', KEYS[2], text(term))
 redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[4])

@@ -7,6 +7,7 @@ local code, detail = refused(KEYS[1], KEYS[2], ARGV[1], ARGV[2], ARGV[3])
 if code then
   return {code, text(t), redis.call('GET', KEYS[5]) or '', '0', detail}
 end
+ignoreMaxmemory(KEYS[2])
 if detail ~= 'left' then
   redis.call('HSET', KEYS[1], 'state', ARGV[4] == '1' and 'draining' or 'live')
 end

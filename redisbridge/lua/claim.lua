@@ -23,6 +23,7 @@ if not buried(KEYS[4], ARGV[2]) and not (here and r[2] == 'reaping') then
     return {'changed', text(t)}
   end
 end
+ignoreMaxmemory(KEYS[4])
 redis.call('ZADD', KEYS[4], 'NX', text(t), ARGV[2])
 if here then
   redis.call('HSET', KEYS[2], 'state', 'reaping')

@@ -12,6 +12,12 @@ local function text(n)
   return string.format('%.0f', n)
 end
 
+-- ignoreMaxmemory lets the rest of the script write to a full Redis. Redis refuses a
+-- script only if its first write may need memory, so this removes a member that never exists.
+local function ignoreMaxmemory(tombstones)
+  redis.call('ZREM', tombstones, '')
+end
+
 -- later compares two decimal strings without leading zeros.
 local function later(a, b)
   if #a ~= #b then

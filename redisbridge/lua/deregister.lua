@@ -11,6 +11,7 @@ end
 if redis.call('SCARD', KEYS[5]) + redis.call('SCARD', KEYS[6]) > 0 then
   return {'busy', text(t)}
 end
+ignoreMaxmemory(KEYS[2])
 redis.call('ZADD', KEYS[2], 'NX', text(t), ARGV[1])
 redis.call('UNLINK', KEYS[1], KEYS[4], KEYS[7])
 redis.call('ZREM', KEYS[3], ARGV[1])

@@ -20,6 +20,7 @@ else
 end
 local moved
 if owner == ARGV[2] then
+  redis.call('SREM', KEYS[2], '') -- see ignoreMaxmemory
   moved = redis.call('SADD', KEYS[2], ARGV[3])
 else
   moved = redis.call('SREM', KEYS[2], ARGV[3])

@@ -33,6 +33,7 @@ end
 if not own and state ~= 'live' then
   return {'busy', text(t)}
 end
+ignoreMaxmemory(KEYS[2])
 local epoch = r[1]
 if not own or not later(epoch, ARGV[10]) then
   epoch = text(math.max((redis.call('GET', KEYS[9]) or 0) + 1, (epoch or 0) + 1, ARGV[10] + 1, t))

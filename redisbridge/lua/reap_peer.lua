@@ -17,6 +17,7 @@ if row then
   code = 'changed'
   if owner == ARGV[2] then
     code = 'ok'
+    ignoreMaxmemory(KEYS[2])
     redis.call('XADD', KEYS[7], 'MAXLEN', '~', ARGV[6], '*', 'room', ARGV[5], 'peer', ARGV[4], 'guest', guest, 'owner', owner)
     redis.call('HDEL', KEYS[4], ARGV[4])
     if redis.call('HGET', KEYS[5], guest) == ARGV[4] then

@@ -12,6 +12,7 @@ end
 if t - ARGV[6] >= tonumber(ARGV[7]) then
   return {'fenced', text(t), marker, '0'}
 end
+ignoreMaxmemory(KEYS[2])
 local state = ARGV[4] == '1' and 'draining' or 'live'
 if detail == 'left' then
   state = 'left'

@@ -5,6 +5,7 @@
 local t = now()
 local r = redis.call('HMGET', KEYS[1], 'epoch', 'boot', 'state')
 local marker = redis.call('GET', KEYS[4]) or ''
+ignoreMaxmemory(KEYS[2])
 if r[1] and r[2] == ARGV[2] and (r[3] == 'live' or r[3] == 'draining') and not buried(KEYS[2], ARGV[1] .. '#' .. r[1]) then
   redis.call('HSET', KEYS[1], 'public', ARGV[4], 'link', ARGV[5], 'gossip', ARGV[6])
   redis.call('HINCRBY', KEYS[1], 'seq', 1)

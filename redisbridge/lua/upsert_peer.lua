@@ -37,6 +37,7 @@ end
 if (row and rowOwner ~= ARGV[9]) or (beforeOwner and beforeOwner ~= ARGV[10]) then
   return {'again', t, rowOwner or '', beforeOwner or ''}
 end
+ignoreMaxmemory(KEYS[2])
 -- What the guest had goes first; then what stood under this peer.
 if beforeOwner then
   redis.call('HDEL', KEYS[4], before)
