@@ -209,13 +209,18 @@ func (c *cache) Flush() {
 	}
 }
 
-// stands is how many seconds e stands.
-func (c *cache) stands(e *model.Entry) string {
+// lifetime is the TTL with which e is written, in whole seconds.
+func (c *cache) lifetime(e *model.Entry) time.Duration {
 	lasts := time.Duration(e.Lasts) * time.Millisecond
-	if lasts <= c.options.TTL {
+	return (max(lasts, c.options.TTL) + time.Second - 1).Truncate(time.Second)
+}
+
+// stands is lifetime as an argument of SET.
+func (c *cache) stands(e *model.Entry) string {
+	if time.Duration(e.Lasts)*time.Millisecond <= c.options.TTL {
 		return c.ttl
 	}
-	return strconv.Itoa(int((lasts + time.Second - 1) / time.Second))
+	return strconv.Itoa(int(c.lifetime(e) / time.Second))
 }
 
 func (c *cache) shard(id presence.PublicID) *cacheShard {

@@ -50,6 +50,11 @@ func (c *cache) Replace(ctx context.Context, old, e model.Entry, dead func(model
 			s.counts.malformed.Add(1)
 			continue
 		}
+		if held.Located {
+			if err := s.stripOutdated(ctx, s.server(), []*model.Entry{&held}); err != nil {
+				return model.Entry{}, false, s.unreachable(err)
+			}
+		}
 		switch {
 		case held.Node == e.Node:
 			want.Session = max(e.Session, held.Session)

@@ -2,7 +2,10 @@ package redisbridge
 
 import (
 	"context"
+	"slices"
 	"strconv"
+	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/redis/go-redis/v9"
@@ -13,13 +16,15 @@ var lookSource = cacheSource("cache_look")
 // cacheServer is one server of a shard, whatever stands behind its URL.
 type cacheServer struct {
 	connector
-	options *CacheOptions
-	client  atomic.Pointer[cacheClient]
-	work    cacheWork
+	options  *CacheOptions
+	client   atomic.Pointer[cacheClient]
+	work     cacheWork
+	rollback rollbackState
 
 	// of the shard's watch alone
-	marker, run string // as last seen; "" = never
-	known       bool   // whether it is part of a Redis Cluster
+	marker, run  string // as last seen; "" = never
+	lastRollback uint64 // likewise
+	known        bool   // whether it is part of a Redis Cluster
 }
 
 // cacheClient is how a server is spoken to.
@@ -70,7 +75,8 @@ type cacheSight struct {
 	serverSight
 	answered    bool   // the look itself
 	writes      bool   // it takes those of lanes
-	marker, run string // run = "" if it does not say, or there are several
+	marker, run string // run = "" if it does not say
+	rollback    uint64 // see lookReply
 	err         error
 }
 
@@ -81,66 +87,100 @@ func (s *cacheServer) within(ctx context.Context) (context.Context, context.Canc
 	return context.WithTimeout(ctx, 2*s.options.Deadline)
 }
 
-// about is what a server says of itself.
-func (s *cacheServer) about(ctx context.Context, client *cacheClient) (string, error) {
-	if client.cluster {
-		return "", nil // any node might get the question, even a dead one
+// runID identifies the process of a server, or those of a cluster's primaries. It is "" if one does not say.
+func (s *cacheServer) runID(ctx context.Context, client *cacheClient) (string, error) {
+	if cluster, ok := client.redis.(*redis.ClusterClient); ok {
+		// A dead primary must neither delay nor fail the look, since the others still serve their slots.
+		ctx, cancel := context.WithTimeout(ctx, s.options.Deadline/4)
+		defer cancel()
+		return clusterRunID(ctx, cluster), nil
 	}
 	ctx, cancel := s.within(ctx)
 	defer cancel()
-	return client.redis.Info(ctx, "server").Result()
+	about, err := client.redis.Info(ctx, "server").Result()
+	return infoField(about, "run_id"), err
 }
 
-// look asks a server which data it has, and shows that it takes writes.
-func (s *cacheServer) look(ctx context.Context, key, marker string, term uint64) (saw cacheSight) {
+func clusterRunID(ctx context.Context, cluster *redis.ClusterClient) string {
+	var mu sync.Mutex
+	var ids []string
+	err := cluster.ForEachMaster(ctx, func(ctx context.Context, primary *redis.Client) error {
+		about, err := primary.Info(ctx, "server").Result()
+		mu.Lock()
+		defer mu.Unlock()
+		ids = append(ids, infoField(about, "run_id"))
+		return err
+	})
+	if err != nil {
+		return ""
+	}
+	slices.Sort(ids)
+	return strings.Join(ids, "")
+}
+
+// look asks a server which data it has, and shows that it takes writes. Only the watch calls it.
+func (s *cacheServer) look(ctx context.Context, key, marker string, term uint64) cacheSight {
 	if err := s.detect(ctx); err != nil {
 		return cacheSight{err: err}
 	}
-	client := s.client.Load()
+	saw := s.survey(ctx, key, marker, term)
+	if !s.client.Load().cluster && redis.HasErrorPrefix(saw.err, "MOVED") {
+		s.toCluster()
+		return s.look(ctx, key, marker, term)
+	}
+	if demoted(saw.err) {
+		s.lines.drop() // a new connection may find another server
+	}
+	return saw
+}
+
+// survey is the part of look that is safe for concurrent use.
+func (s *cacheServer) survey(ctx context.Context, key, marker string, term uint64) cacheSight {
+	client, dialed := s.client.Load(), s.lines.dialed.Load()
 	// Pipelines and single commands have connections of their own; both must work.
-	about, err := s.about(ctx, client)
+	run, err := s.runID(ctx, client)
 	if !answered(err) {
 		return cacheSight{err: err}
 	}
 	within, cancel := s.within(ctx)
 	defer cancel()
-	looked := redis.NewSliceCmd(within, "eval", lookSource, 1, key, marker, term)
+	previous, _ := s.rollback.lastLook()
+	looked := redis.NewStringSliceCmd(within, "eval", lookSource, 1, key, marker, term, run, previous)
 	pipe := client.redis.Pipeline()
 	_ = pipe.Process(within, looked)
 	_, _ = execute(within, pipe)
-	if !client.cluster && redis.HasErrorPrefix(looked.Err(), "MOVED") {
-		s.toCluster()
-		return s.look(ctx, key, marker, term)
+	if err := looked.Err(); err != nil {
+		return cacheSight{err: err}
 	}
-	reply, err := looked.Result()
+	reply, err := parseLookReply(looked.Val())
 	if err != nil {
-		saw.err = err
-		if demoted(err) {
-			s.lines.drop() // a new connection may find another server
-		}
-		return saw
+		return cacheSight{err: err}
 	}
-	if saw.marker, saw.Term, err = lookReply(reply); err != nil {
-		saw.err = err
-		return saw
-	}
-	saw.OK = true
-	saw.run = infoField(about, "run_id")
-	return saw
+	s.rollback.note(&reply, dialed)
+	return cacheSight{serverSight: serverSight{OK: true, Term: reply.term}, marker: reply.marker, run: run, rollback: reply.rollback}
 }
 
 const errLookReply = ours("unexpected reply from a script; check for other versions of Kith in this stage")
 
-func lookReply(reply []any) (marker string, term uint64, err error) {
-	if len(reply) != 2 {
-		return "", 0, errLookReply
+// lookReply is what lua/cache_look.lua returns.
+type lookReply struct {
+	marker                      string
+	term, looked, rollback, now uint64
+}
+
+func parseLookReply(cells []string) (r lookReply, err error) {
+	numbers := []*uint64{&r.term, &r.looked, &r.rollback, &r.now}
+	if len(cells) != 1+len(numbers) {
+		return lookReply{}, errLookReply
 	}
-	marker, ok := reply[0].(string)
-	number, ok2 := reply[1].(string)
-	if term, err = strconv.ParseUint(number, 10, 64); !ok || !ok2 || err != nil {
-		return "", 0, errLookReply
+	r.marker = cells[0]
+	for i, number := range numbers {
+		*number, err = strconv.ParseUint(cells[1+i], 10, 64)
+		if err != nil {
+			return lookReply{}, errLookReply
+		}
 	}
-	return marker, term, nil
+	return r, nil
 }
 
 // close ends what is under way. It waits for no server.

@@ -139,6 +139,15 @@ func (s *cacheShard) read(ctx context.Context, names []presence.PublicID, share 
 		f.User = names[f.Index]
 		found = append(found, f)
 	}
+	located := make([]*model.Entry, 0, len(found))
+	for i := range found {
+		if found[i].Located {
+			located = append(located, &found[i].Entry)
+		}
+	}
+	if failure := s.stripOutdated(ctx, asked.server, located); failure != nil {
+		err = s.unreachable(failure)
+	}
 	return found, err
 }
 

@@ -184,7 +184,7 @@ func TestCache_put_and_locate(t *testing.T) {
 		require.Len(t, found, 2)
 		require.Equal(t, 1, found[0].Index)
 		require.Equal(t, 3, found[1].Index)
-		ann.First, bo.First, bo.Lasts = false, false, 0
+		ann.First, bo.First = false, false
 		require.True(t, sameEntry(bo, found[0].Entry))
 		require.True(t, sameEntry(ann, found[1].Entry))
 		require.Empty(t, c.all())

@@ -51,8 +51,10 @@ func appendEntry(b []byte, e *model.Entry) (value []byte, tail int) {
 		b = append(strconv.AppendFloat(append(b, `"r":`...), float64(e.Radius), 'f', -1, 32), ',')
 	}
 	if e.Until > 0 {
-		b = strconv.AppendInt(append(b, `"until":`...), int64(e.Until), 10)
-		b = append(strconv.AppendInt(append(b, `,"lasts":`...), int64(e.Lasts), 10), ',')
+		b = append(strconv.AppendInt(append(b, `"until":`...), int64(e.Until), 10), ',')
+	}
+	if e.Until > 0 || e.Lasts > 0 { // it also tells the TTL with which the entry was written
+		b = append(strconv.AppendInt(append(b, `"lasts":`...), int64(e.Lasts), 10), ',')
 	}
 	tail = len(b)
 	b = append(b, `"node":"`...)
@@ -112,9 +114,7 @@ func decodeEntry(s string, e *model.Entry) bool {
 	e.Located = d.has&hasLat != 0
 	e.At, e.TS, e.Accuracy = geo.Point{Lat: int32(d.lat), Lng: int32(d.lng)}, presence.Millis(d.ts), d.acc
 	e.Rested, e.Radius, e.Until = presence.Millis(d.rested), d.radius, presence.Millis(d.until)
-	if e.Until > 0 {
-		e.Lasts = presence.Millis(d.lasts)
-	}
+	e.Lasts = presence.Millis(d.lasts)
 	return true
 }
 

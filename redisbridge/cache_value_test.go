@@ -143,6 +143,7 @@ func TestEntry_what_is_none_is_refused(t *testing.T) {
 
 func FuzzEntry(f *testing.F) {
 	f.Add(someEntry)
+	f.Add(`{"lasts":3,"node":"n#1","s":5}`)
 	f.Add(`{"r":250.5,"until":9,"lasts":3,"node":"n#1","s":5}`)
 	f.Add(`{"node":"n\u0001\"\\#17","s":5}`)
 	for _, text := range hostile() {

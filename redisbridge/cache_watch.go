@@ -262,7 +262,10 @@ func (s *cacheShard) compare(active *cacheServer, now *cacheSight) {
 	if active.run != "" && now.run != "" && active.run != now.run {
 		s.owe(ServerRestarted)
 	}
-	active.marker = now.marker
+	if active.marker != "" && active.lastRollback != now.rollback {
+		s.owe(ServerRestarted)
+	}
+	active.marker, active.lastRollback = now.marker, now.rollback
 	if now.run != "" {
 		active.run = now.run
 	}
@@ -278,6 +281,7 @@ func (s *cacheShard) conclude(active *cacheServer, now *cacheSight, silence time
 	case out && !wasOut:
 		s.outSince = s.now() - silence
 		s.patience.givenUp(s.outSince)
+		active.rollback.noteOutage()
 		log.Error("the location cache is down; users who connect cannot be found until it recovers",
 			slog.Duration("for", silence), slog.String("cause", cause(now.err)))
 	case wasOut && !out:

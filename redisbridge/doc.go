@@ -17,6 +17,13 @@
 //	RB5  no command touches more than 500 items, and none reads a whole set or hash
 //	     that may be large
 //	RB6  every key begins with kith:<stage>:, and those of liveness have one hash tag
+//	RB7  a Redis at maxmemory carries out all commands of the registry. Rooms depend on
+//	     them, and their data is bounded by the rooms that are open
+//
+// The location cache has one more:
+//
+//	RB8  an entry that was written before a restart, a failover or an outage is read
+//	     without its position, because a later write may have been lost
 //
 // The Lua scripts and an in-memory model pass the same contract tests, so simulations on the model also apply to
 // the scripts.

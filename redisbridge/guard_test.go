@@ -31,7 +31,7 @@ func newGuard(tb testing.TB, stage string) redis.Hook {
 // keys: from there on to the end, every step-th. step 0 = only the second.
 var keyed = map[string]int{
 	"get": 0, "set": 0, "getex": 0, "unlink": 1, "mget": 1, "hget": 0, "hmget": 0, "hlen": 0, "hscan": 0, "sscan": 0, "zscan": 0,
-	"zscore": 0, "xrange": 0, "expire": 0, "pexpire": 0, "strlen": 0, "exists": 1,
+	"zscore": 0, "xrange": 0, "expire": 0, "pexpire": 0, "pttl": 0, "strlen": 0, "exists": 1,
 }
 
 // keyless are the commands without keys that are allowed, and what their second

@@ -15,7 +15,7 @@ import (
 //
 //	key                                  type, TTL             what
 //	user:<public id>                     string JSON, 600 s+   location cache and directory (cache.go)
-//	cache:shard                          hash, none            of a cache server: marker of its data, term (standby.go)
+//	cache:shard                          hash, none            of a cache server: marker of its data, term (standby.go), last rollback (cache_rollback.go)
 //	cache:trial                          string, 60 s          of a cache server: what a trial wrote (cache_work.go)
 //	{live}:instance:<name>               hash, none            registry: epoch, boot, state, seq, public, link, gossip
 //	{live}:epoch                         string, none          greatest epoch that any instance or room was given

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -24,6 +25,8 @@ type lines struct {
 	life context.Context // ends with the lines
 	stop context.CancelFunc
 	via  network.Network // may be nil
+
+	dialed atomic.Uint64 // connections that have been made
 
 	mu   sync.Mutex
 	open map[*line]struct{} // at most what the pools hold, and those of sentinels
@@ -95,6 +98,7 @@ func (l *lines) keep(conn net.Conn) (net.Conn, error) {
 	}
 	made := &line{Conn: rawio.Wrap(conn), of: l}
 	l.open[made] = struct{}{}
+	l.dialed.Add(1)
 	if raw, ok := conn.(syscall.Conn); ok {
 		return socket{made, raw}, nil
 	}
