@@ -24,6 +24,7 @@ type cacheServer struct {
 	// of the shard's watch alone
 	marker, run  string // as last seen; "" = never
 	lastRollback uint64 // likewise
+	looked       uint64 // the number of the last look
 	known        bool   // whether it is part of a Redis Cluster
 }
 
@@ -118,15 +119,19 @@ func clusterRunID(ctx context.Context, cluster *redis.ClusterClient) string {
 	return strings.Join(ids, "")
 }
 
-// look asks a server which data it has, and shows that it takes writes. Only the watch calls it.
+// look asks a server which data it has, and shows that it takes writes.
 func (s *cacheServer) look(ctx context.Context, key, marker string, term uint64) cacheSight {
 	if err := s.detect(ctx); err != nil {
 		return cacheSight{err: err}
 	}
+	dialed := s.lines.dialed.Load()
 	saw := s.survey(ctx, key, marker, term)
 	if !s.client.Load().cluster && redis.HasErrorPrefix(saw.err, "MOVED") {
 		s.toCluster()
 		return s.look(ctx, key, marker, term)
+	}
+	if answered(saw.err) { // a server that only refuses writes can still be read
+		s.rollback.cover(dialed)
 	}
 	if demoted(saw.err) {
 		s.lines.drop() // a new connection may find another server
@@ -134,9 +139,9 @@ func (s *cacheServer) look(ctx context.Context, key, marker string, term uint64)
 	return saw
 }
 
-// survey is the part of look that is safe for concurrent use.
+// survey makes the calls of one look.
 func (s *cacheServer) survey(ctx context.Context, key, marker string, term uint64) cacheSight {
-	client, dialed := s.client.Load(), s.lines.dialed.Load()
+	client := s.client.Load()
 	// Pipelines and single commands have connections of their own; both must work.
 	run, err := s.runID(ctx, client)
 	if !answered(err) {
@@ -144,8 +149,7 @@ func (s *cacheServer) survey(ctx context.Context, key, marker string, term uint6
 	}
 	within, cancel := s.within(ctx)
 	defer cancel()
-	previous, _ := s.rollback.lastLook()
-	looked := redis.NewStringSliceCmd(within, "eval", lookSource, 1, key, marker, term, run, previous)
+	looked := redis.NewStringSliceCmd(within, "eval", lookSource, 1, key, marker, term, run, s.looked)
 	pipe := client.redis.Pipeline()
 	_ = pipe.Process(within, looked)
 	_, _ = execute(within, pipe)
@@ -156,7 +160,8 @@ func (s *cacheServer) survey(ctx context.Context, key, marker string, term uint6
 	if err != nil {
 		return cacheSight{err: err}
 	}
-	s.rollback.note(&reply, dialed)
+	s.looked = reply.looked
+	s.rollback.note(&reply)
 	return cacheSight{serverSight: serverSight{OK: true, Term: reply.term}, marker: reply.marker, run: run, rollback: reply.rollback}
 }
 

@@ -2,7 +2,6 @@ package redisbridge
 
 import (
 	"context"
-	"crypto/rand"
 	"sync"
 	"time"
 
@@ -18,25 +17,20 @@ import (
 // and entries that were written earlier are read without their position (RB8). The remaining TTL
 // of an entry tells when it was written.
 
-// rollbackState is what a node knows of a server's last rollback. It is safe for concurrent use.
+// rollbackState is what a node knows of a server's last rollback. The watch writes it, and reads consult it.
 type rollbackState struct {
-	mu     sync.Mutex
-	looked uint64    // the number of the latest look
-	dialed uint64    // connections that had been made before that look
-	id     uint64    // the rollback's time by the server's clock; 0 = there was none
-	at     time.Time // the same by this node's clock, at the latest
-	outage time.Time // when this node last gave the server up
+	mu       sync.Mutex
+	dialed   uint64        // connections that had been made before the last look that was answered
+	answered chan struct{} // closed at the next such look; nil = nobody waits
+	id       uint64        // the rollback's time by the server's clock; 0 = there was none
+	at       time.Time     // the same by this node's clock, at the latest
+	outage   time.Time     // when this node last gave the server up
 }
 
-// note takes the reply to a look that began after dialed connections.
-func (r *rollbackState) note(reply *lookReply, dialed uint64) {
+// note takes the reply to a look.
+func (r *rollbackState) note(reply *lookReply) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.dialed = max(r.dialed, dialed)
-	if reply.looked < r.looked { // a concurrent look has overtaken it
-		return
-	}
-	r.looked = reply.looked
 	if reply.rollback == 0 {
 		r.id, r.at = 0, time.Time{}
 		return
@@ -56,11 +50,28 @@ func (r *rollbackState) noteOutage() {
 	r.outage = time.Now()
 }
 
-// lastLook returns the number of the latest look, and how many connections preceded it.
-func (r *rollbackState) lastLook() (looked, dialed uint64) {
+// cover records that the server has answered a look that began after dialed connections.
+func (r *rollbackState) cover(dialed uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.looked, r.dialed
+	r.dialed = dialed
+	if r.answered != nil {
+		close(r.answered)
+		r.answered = nil
+	}
+}
+
+// nextLook returns nil if a look has covered dialed connections, or else a channel that is closed at the next one.
+func (r *rollbackState) nextLook(dialed uint64) <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.dialed >= dialed {
+		return nil
+	}
+	if r.answered == nil {
+		r.answered = make(chan struct{})
+	}
+	return r.answered
 }
 
 // cutoff returns the time before which entries may be outdated, or the zero time.
@@ -79,8 +90,7 @@ func (s *cacheShard) stripOutdated(ctx context.Context, server *cacheServer, loc
 	if len(located) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.cache.options.Deadline)
-	defer cancel()
+	s.awaitLook(ctx, server)
 	outdated, err := s.findOutdated(ctx, server, located)
 	if err != nil {
 		outdated = located
@@ -91,14 +101,32 @@ func (s *cacheShard) stripOutdated(ctx context.Context, server *cacheServer, loc
 	return err
 }
 
-func (s *cacheShard) findOutdated(ctx context.Context, server *cacheServer, located []*model.Entry) (outdated []*model.Entry, err error) {
-	// A connection that is newer than the last look may lead to a server that has just restarted.
-	if _, dialed := server.rollback.lastLook(); server.lines.dialed.Load() > dialed {
-		saw := server.survey(ctx, s.cache.keys.cacheShard(), rand.Text(), 0)
-		if !answered(saw.err) { // a server that only refuses writes can still be read
-			return nil, saw.err
+// awaitLook has the watch look at once if a connection is newer than its last look, since that may lead
+// to a server that has just restarted. The wait is short, so that a slow server can still be read.
+func (s *cacheShard) awaitLook(ctx context.Context, server *cacheServer) {
+	dialed := server.lines.dialed.Load()
+	next := server.rollback.nextLook(dialed)
+	if next == nil {
+		return
+	}
+	wait := s.cache.options.Deadline / 2
+	if end, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(end)/2)
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	for next != nil {
+		s.lookNow()
+		select {
+		case <-next:
+			next = server.rollback.nextLook(dialed)
+		case <-ctx.Done():
+			return
 		}
 	}
+}
+
+func (s *cacheShard) findOutdated(ctx context.Context, server *cacheServer, located []*model.Entry) (outdated []*model.Entry, err error) {
 	cutoff := server.rollback.cutoff()
 	var suspects []*model.Entry
 	for _, e := range located {
@@ -109,6 +137,8 @@ func (s *cacheShard) findOutdated(ctx context.Context, server *cacheServer, loca
 	if len(suspects) == 0 {
 		return nil, nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, s.cache.options.Deadline)
+	defer cancel()
 	pipe := server.client.Load().redis.Pipeline()
 	ttls := make([]*redis.DurationCmd, len(suspects))
 	for i, e := range suspects {

@@ -117,6 +117,11 @@ func (s *cacheShard) failed(server *cacheServer, err error) {
 		s.set(server, false, s.out.Load())
 	}
 	s.mu.Unlock()
+	s.lookNow()
+}
+
+// lookNow wakes the watch.
+func (s *cacheShard) lookNow() {
 	select {
 	case s.kick <- struct{}{}:
 	default:
