@@ -41,7 +41,9 @@ func (n *Node) openAlerts(context.Context) (closer, error) {
 		n.alerts.Visible = live.Far{Host: n.host}.Friends
 	}
 	stop := n.whenNotifying(func() func() { return n.common.Election.Lead("silences", n.alerts.WatchSilences(n.accounts)) })
-	stopCrossings, stopExpiry := n.common.Election.Lead("crossings", n.alerts.ConfirmCrossings()), task.Start(context.Background(), n.alerts.ExpireArrivals, n.alerts.RepairSOS, n.alerts.TellSOSSeen)
+	expire := func(ctx context.Context) { n.alerts.ExpireArrivals(ctx, n.common.Keeping) }
+	stopCrossings := n.common.Election.Lead("crossings", n.alerts.ConfirmCrossings())
+	stopExpiry := task.Start(context.Background(), expire, n.alerts.RepairSOS, n.alerts.TellSOSSeen)
 	return n.flushing(func() { stopExpiry(); stopCrossings(); stop() }, func(ctx context.Context) error {
 		n.host.SendAll(protocol.UserKind, &protocol.Closing{})
 		return n.alerts.FlushSOSSeen(ctx)

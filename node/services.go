@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/internal/node/audit"
 	"github.com/kith-nearby/kith/internal/node/auth"
 	"github.com/kith-nearby/kith/internal/node/changes"
+	"github.com/kith-nearby/kith/internal/node/jobs"
 	"github.com/kith-nearby/kith/internal/node/lastknown"
 	"github.com/kith-nearby/kith/internal/node/leads"
 	"github.com/kith-nearby/kith/internal/node/status"
@@ -27,13 +28,10 @@ func (n *Node) openLeads(context.Context) (closer, error) {
 }
 
 func (n *Node) openLastKnown(context.Context) (closer, error) {
-	var keep time.Duration
-	if n.cfg.Presence.Far {
-		keep = n.cfg.Presence.LastKnown
-	}
-	n.lastKnown = lastknown.New(n.store, keep, n.now, n.log)
+	n.lastKnown = lastknown.New(n.store, jobs.PeriodsOf(&n.cfg).LastKnown, n.now, n.log)
 	q := n.lastKnown.Queue
-	return n.writing(q.Dropped, q.Flush, q.Job(n.log), n.lastKnown.Expire), nil
+	expire := func(ctx context.Context) { n.lastKnown.Expire(ctx, n.common.Keeping) }
+	return n.writing(q.Dropped, q.Flush, q.Job(n.log), expire), nil
 }
 
 func (n *Node) openRoomPositions(context.Context) (closer, error) {

@@ -18,6 +18,14 @@ type Leases interface {
 	EndLease(ctx context.Context, name, holder string) error
 	// LeaseHolder returns the holder of the lease, or "" if it is free.
 	LeaseHolder(ctx context.Context, name string) (string, error)
+	// ListLeases returns all leases, also those that have expired and were never released.
+	ListLeases(ctx context.Context) ([]Lease, error)
+}
+
+// Lease is a row of Leases.
+type Lease struct {
+	Name, Holder string
+	Expired      bool
 }
 
 // SessionStep is the least distance between two results of NextSession for one user.
@@ -60,6 +68,8 @@ type Subscriptions interface {
 	// ExpireWebhooks drops the webhooks last listed before a time. Their events are dropped
 	// or passed on as by Subscribe.
 	ExpireWebhooks(ctx context.Context, before presence.Millis) error
+	// Subscribed reports whether the last RenewWebhooks found a webhook, of whichever node.
+	Subscribed() bool
 }
 
 // UserResolver looks up many users with one query.

@@ -100,7 +100,7 @@ func (w *Webhooks) subscribe(ctx context.Context, rows []store.Webhook) error {
 
 // renew keeps this node's endpoints registered, and drops those that no node lists. After
 // startup or a database outage, the other nodes first get time to list theirs.
-func (w *Webhooks) renew(ctx context.Context, rows []store.Webhook) {
+func (w *Webhooks) renew(ctx context.Context, rows []store.Webhook, endAudit func()) {
 	healthy := time.Now()
 	j := job.Job{Name: "webhook-renewal", Failure: "webhooks: cannot register the endpoints; will retry", Every: renewEvery, First: renewEvery}
 	j.Run(ctx, w.c.Log, func(ctx context.Context) (time.Duration, error) {
@@ -109,6 +109,10 @@ func (w *Webhooks) renew(ctx context.Context, rows []store.Webhook) {
 			healthy = time.Now()
 		} else if time.Since(healthy) >= unlistedFor {
 			err = w.c.Cluster.Subscriptions.ExpireWebhooks(ctx, millis(w.c.Now().Add(-unlistedFor)))
+		}
+		if w.forOthers && !w.c.Cluster.Subscriptions.Subscribed() {
+			w.unwanted.Store(true)
+			endAudit()
 		}
 		return renewEvery, err
 	})

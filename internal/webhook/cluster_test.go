@@ -88,3 +88,28 @@ func TestCluster_AQueueOutlivesANodeThatDoesNotListIt(t *testing.T) {
 		})
 	}
 }
+
+func TestCluster_ANodeWithoutEndpointsRecordsWhileOthersHaveThem(t *testing.T) {
+	r := newReceiver(t)
+	play(t, 3, r, func(s *stage) {
+		s.joinCluster()
+		endpoints := s.c.Endpoints
+		s.c.Endpoints = nil
+		s.joinCluster()
+		s.set(1, 2, true)
+		time.Sleep(time.Second)
+		s.c.Endpoints = endpoints
+		s.joinCluster()
+		time.Sleep(time.Second)
+		require.Len(t, r.events(), 1)
+
+		s.c.Endpoints = nil
+		s.joinCluster()
+		time.Sleep(2 * unlistedFor)
+		s.set(1, 3, true)
+		time.Sleep(time.Second)
+		told, err := s.db.Told(s.t.Context(), 0, 10)
+		require.NoError(t, err)
+		require.Empty(t, told)
+	})
+}

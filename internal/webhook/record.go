@@ -17,7 +17,10 @@ func (w *Webhooks) openQueue() {
 // Publish queues a transition. It never waits. What finds no room is published again
 // once the store takes transitions.
 func (w *Webhooks) Publish(t *model.Transition) {
-	if w.Any() && !w.queue.Add(t) {
+	if !w.Any() || w.unwanted.Load() {
+		return
+	}
+	if !w.queue.Add(t) {
 		w.lost.Store(true)
 		w.metrics.transitions.WithLabelValues("dropped").Inc()
 	}

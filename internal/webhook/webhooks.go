@@ -74,6 +74,9 @@ type Webhooks struct {
 	// In a cluster.
 	homes    Homes
 	sweeping atomic.Bool // this process holds the lease
+	// forOthers: it has no endpoint, but records for those that other nodes had listed when it started.
+	forOthers bool
+	unwanted  atomic.Bool // those have expired since
 
 	queue *backlog.Writer[*model.Transition]
 	lost  atomic.Bool // a transition was dropped
@@ -87,8 +90,8 @@ type Webhooks struct {
 	sought []presence.UserID // see Sought
 }
 
-// Open starts sending. It fails if an endpoint cannot be one. With no endpoints nothing
-// is to be published.
+// Open starts sending. It fails if an endpoint cannot be one. With no endpoints, also
+// of other nodes, nothing is to be published.
 func Open(ctx context.Context, c Config, st Store, users Users) (*Webhooks, error) {
 	if c.Now == nil {
 		c.Now = time.Now
@@ -125,10 +128,14 @@ func Open(ctx context.Context, c Config, st Store, users Users) (*Webhooks, erro
 	}
 	running, stop := context.WithCancel(context.Background())
 	w.stop = stop
+	auditing, endAudit := context.WithCancel(running)
 	if c.Cluster != nil {
-		w.tasks.Go(func() { w.renew(running, rows) })
+		w.forOthers = len(w.senders) == 0 && c.Cluster.Subscriptions.Subscribed()
+		w.tasks.Go(func() { w.renew(running, rows, endAudit) })
+	} else {
+		endAudit()
 	}
-	if len(w.senders) == 0 {
+	if !w.Any() {
 		return w, nil
 	}
 	for _, s := range w.senders {
@@ -139,7 +146,10 @@ func Open(ctx context.Context, c Config, st Store, users Users) (*Webhooks, erro
 		w.tasks.Go(func() { w.keep(running) })
 		return w, nil
 	}
-	w.tasks.Go(func() { w.audit(running) })
+	w.tasks.Go(func() { w.audit(auditing) })
+	if w.forOthers {
+		return w, nil
+	}
 	// Nodes of release bac7e9d elect an auditor of their own, under the name webhook-audit.
 	w.tasks.Go(func() { w.lead(running, "webhook-sweep", w.leadSweep) })
 	return w, nil
@@ -180,7 +190,7 @@ func (w *Webhooks) sender(ctx context.Context, place int) (*sender, error) {
 }
 
 // Any reports whether transitions are to be published.
-func (w *Webhooks) Any() bool { return len(w.senders) > 0 }
+func (w *Webhooks) Any() bool { return len(w.senders) > 0 || w.forOthers }
 
 // Metrics is what the package measures.
 func (w *Webhooks) Metrics() prometheus.Collector { return w.metrics }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/node/jobs"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
@@ -93,10 +94,20 @@ func (s Service) DeleteArrivals(ctx context.Context, u store.UserRef, device mod
 	return s.Store.DeletePlaceEvents(ctx, u.ID, from, to, spared, s.rules().Now)
 }
 
-// ExpireArrivals is the job that deletes expired events. Reads do not depend on it.
-func (s Service) ExpireArrivals(ctx context.Context) {
+// ExpireArrivals is the job that deletes expired events, unless another node keeps them. Reads do not depend on it.
+func (s Service) ExpireArrivals(ctx context.Context, keeping *jobs.Keeping) {
 	j := job.Job{Name: "arrivals", Failure: "cannot delete expired arrivals; retrying later", Every: arrivalExpiry, First: job.AtOnce}
-	j.Run(ctx, s.c.Log, job.Periodic(func(ctx context.Context) error { return s.Store.ExpirePlaceEvents(ctx, s.keptSince()) }))
+	j.Run(ctx, s.c.Log, job.Periodic(func(ctx context.Context) error {
+		longest, err := keeping.Longest(ctx)
+		if err != nil {
+			return err
+		}
+		before := s.keptSince()
+		if longest.Arrivals > s.c.KeepArrivals {
+			before = s.rules().Now - presence.Millis(longest.Arrivals.Milliseconds())
+		}
+		return s.Store.ExpirePlaceEvents(ctx, before)
+	}))
 }
 
 // ShareArrivals implements ports.Places.

@@ -32,6 +32,7 @@ import (
 type Parts struct {
 	Store     database.DB
 	Election  *jobs.Election // nil = no other process shares the store
+	Keeping   *jobs.Keeping
 	History   *jobs.History
 	Sessions  *account.Sessions
 	Names     *account.Names
@@ -58,12 +59,22 @@ func Open(ctx context.Context, cfg *config.Config, log *slog.Logger, now func() 
 	if cfg.Store.Postgres() {
 		c.Election = jobs.NewElection(db, cfg, log)
 	}
-	if c.History, err = jobs.StartHistory(c.Election, db, cfg, log); err != nil {
+	var peers *jobs.Election // a single node's own settings apply at once
+	if cfg.Cluster.Enabled() {
+		peers = c.Election
+	}
+	if c.Keeping, err = jobs.StartKeeping(ctx, peers, jobs.PeriodsOf(cfg), log); err != nil {
+		c.Sessions.Close()
+		return nil, errors.Join(err, db.Close())
+	}
+	if c.History, err = jobs.StartHistory(c.Election, db, c.Keeping, cfg, log); err != nil {
+		c.Keeping.Stop()
 		c.Sessions.Close()
 		return nil, errors.Join(err, db.Close())
 	}
 	if err = c.openWebhooks(ctx, cfg, log, transport); err != nil {
 		c.History.Stop()
+		c.Keeping.Stop()
 		c.Sessions.Close()
 		return nil, errors.Join(err, db.Close())
 	}
@@ -87,6 +98,7 @@ func (c *Parts) Close() error {
 	c.Push.Close()
 	c.Webhooks.Close(within)
 	c.History.Stop()
+	c.Keeping.Stop()
 	c.Sessions.Close()
 	return c.Store.Close()
 }

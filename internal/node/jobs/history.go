@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/presence"
 )
 
 const (
@@ -29,7 +30,7 @@ type History struct {
 }
 
 // StartHistory starts the jobs that the store and the configuration need.
-func StartHistory(e *Election, db store.History, cfg *config.Config, log *slog.Logger) (*History, error) {
+func StartHistory(e *Election, db store.History, keeping *Keeping, cfg *config.Config, log *slog.Logger) (*History, error) {
 	h, keep := &History{}, store.DefaultRetentionConfig()
 	h.declareMetrics()
 	keep.Age, keep.Logger = cfg.Store.Retention, log
@@ -38,7 +39,7 @@ func StartHistory(e *Election, db store.History, cfg *config.Config, log *slog.L
 	}
 	if keep.Age > 0 {
 		h.stops = append(h.stops, e.Lead("retention", func(ctx context.Context) {
-			r, _ := store.StartRetention(db, keep) // validated above
+			r, _ := store.StartRetention(sharedPruner{db, keeping}, keep) // validated above
 			<-ctx.Done()
 			r.Close()
 		}))
@@ -55,6 +56,22 @@ func StartHistory(e *Election, db store.History, cfg *config.Config, log *slog.L
 		h.stops = append(h.stops, renew(tiers, log), archive(e, tiers, log))
 	}
 	return h, nil
+}
+
+// sharedPruner spares the history that another node keeps.
+type sharedPruner struct {
+	history store.Pruner
+	keeping *Keeping
+}
+
+// Prune implements store.Pruner.
+func (p sharedPruner) Prune(ctx context.Context, before presence.Millis, limit int) (int, error) {
+	longest, err := p.keeping.Longest(ctx)
+	if err != nil || longest.History == Forever {
+		return 0, err
+	}
+	kept := presence.Millis(time.Now().Add(-longest.History).UnixMilli())
+	return p.history.Prune(ctx, min(before, kept), limit)
 }
 
 // archive runs the archiving job while this process holds its lease, and otherwise assists the holder.

@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/internal/actor/hosting"
 	"github.com/kith-nearby/kith/internal/actor/protocol"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/node/jobs"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/internal/work/job"
@@ -39,7 +40,7 @@ type Positions struct {
 	Rooms *backlog.Writer[*model.KeptPosition] // from NewRoomQueue
 
 	store  Store
-	keep   time.Duration // 0 = off; what is stored is deleted
+	keep   time.Duration // 0 = off; what is stored is deleted, unless another node keeps it
 	now    func() time.Time
 	log    *slog.Logger
 	shares shareChanges
@@ -88,13 +89,19 @@ func (k *Positions) read(ctx context.Context, r *protocol.ReadLastKnown) ([]mode
 }
 
 // Expire deletes expired positions, starting at once, until ctx ends. Reads do not depend on it.
-func (k *Positions) Expire(ctx context.Context) {
+// It spares those that another node keeps.
+func (k *Positions) Expire(ctx context.Context, keeping *jobs.Keeping) {
 	pause := positionExpiry
 	if k.keep > 0 {
 		pause = min(max(k.keep/2, time.Second), pause)
 	}
 	j := job.Job{Name: "last-known", Failure: "cannot delete expired last known positions; retrying later", Every: pause, First: job.AtOnce}
 	j.Run(ctx, k.log, func(ctx context.Context) (time.Duration, error) {
-		return pause, k.store.ExpireLastKnown(ctx, presence.Millis(k.now().Add(-k.keep).UnixMilli()))
+		longest, err := keeping.Longest(ctx)
+		if err != nil {
+			return pause, err
+		}
+		keep := max(k.keep, longest.LastKnown)
+		return pause, k.store.ExpireLastKnown(ctx, presence.Millis(k.now().Add(-keep).UnixMilli()))
 	})
 }

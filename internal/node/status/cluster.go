@@ -23,6 +23,7 @@ type nodeStatus struct {
 	Actors   map[string]int
 	Problems []ports.Problem
 	Warnings []ports.Problem
+	Settings map[string]string // see dataSettings
 	// These name the nodes that it has seen die within deathMatters, and the members to which it has no link.
 	Dead, Unlinked []string
 	Left           []string // the nodes whose goodbye it has seen
@@ -87,12 +88,13 @@ func (c ClusterOverview) combine(view *cluster.View, replies map[mesh.Node]nodeS
 	own.Unlinked = append(own.Unlinked, info.Partial...)
 	answers[own.Member.Instance.Name] = own
 	info.Health.Problems = append(info.Health.Problems, peerProblems(answers)...)
+	info.Health.Warnings = append(info.Health.Warnings, settingWarnings(answers)...)
 	return c.judge(info)
 }
 
 // addPeers completes this node's status with what it knows of the others. It calls none of them.
 func (c ClusterOverview) addPeers(s *nodeStatus) {
-	s.Member.Link = c.Others.Links.Address()
+	s.Member.Link, s.Settings = c.Others.Links.Address(), dataSettings(c.Config)
 	view := c.Others.View()
 	for _, m := range view.Others {
 		succeeds := func(o cluster.Member) bool { return o.Name == m.Name && (o.Here() || o.Epoch > m.Epoch) }

@@ -19,7 +19,7 @@ var problemOrder = []string{
 }
 
 // warningOrder lists the codes of warnings, the most urgent first.
-var warningOrder = []string{"database", "certificate", "auth", "disk", "webhook", "actors", "archive", "history", "link", "reaper", "panic"}
+var warningOrder = []string{"database", "certificate", "auth", "settings", "disk", "webhook", "actors", "archive", "history", "link", "reaper", "panic"}
 
 // maxUsage is the share of a limit above which a node needs attention.
 const maxUsage = 0.8

@@ -56,6 +56,9 @@ func testLeases(t *testing.T, _ *fixture, db store.Database) {
 	returns(t, "a")(db.LeaseHolder(ctx, "job"))
 	returns(t, true)(db.Lease(ctx, "job", "a", -time.Second))
 	returns(t, "")(db.LeaseHolder(ctx, "job"))
+	all, err := db.ListLeases(ctx)
+	require.NoError(t, err)
+	require.Subset(t, all, []store.Lease{{Name: "job", Holder: "a", Expired: true}, {Name: "other", Holder: "b"}})
 	returns(t, true)(db.Lease(ctx, "job", "b", time.Hour))
 	require.NoError(t, db.EndLease(ctx, "job", "b"))
 	returns(t, true)(db.Lease(ctx, "job", "a", time.Hour))
@@ -102,6 +105,21 @@ func testSubscriptions(t *testing.T, s *fixture, db store.Database) {
 	require.Len(t, s.settle(t, 0, people), 3)
 	require.NoError(t, db.ExpireWebhooks(ctx, now+2))
 	returns(t, []store.Near(nil))(db.Told(ctx, 0, 10))
+	require.NoError(t, db.RenewWebhooks(ctx, nil, now+2))
+	require.False(t, db.Subscribed())
+
+	// A node without webhooks queues events for those of the others.
+	require.NoError(t, db.RenewWebhooks(ctx, []store.Webhook{{Name: "friendships", Alerts: store.FriendshipStarts}}, now+2))
+	require.NoError(t, db.RenewWebhooks(ctx, nil, now+2))
+	require.True(t, db.Subscribed())
+	succeeds(t)(db.Do(ctx, store.Request, people[0].ID, people[1].ID, now))
+	succeeds(t)(db.Do(ctx, store.Accept, people[1].ID, people[0].ID, now))
+	require.NoError(t, db.RenewWebhooks(ctx, []store.Webhook{{Name: "friendships", Alerts: store.FriendshipStarts}}, now+2))
+	_, waiting, err := db.Waiting(ctx, 0, 10)
+	require.NoError(t, err)
+	require.Positive(t, waiting)
+	require.NoError(t, db.Subscribe(ctx, nil, now+2))
+	require.False(t, db.Subscribed())
 }
 
 func testLateTransitions(t *testing.T, s *fixture, db store.Database) {

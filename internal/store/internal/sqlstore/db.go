@@ -41,6 +41,7 @@ type DB struct {
 	backend  Backend
 	dialect  Dialect
 	webhooks atomic.Pointer[[]int64] // row ids, in the order in which this process listed them
+	queueSet atomic.Uint32           // a bit for each kind of queue that some node's webhook had at the last renewal
 	lanes    lanes
 	choices  choiceQueues
 	skew     atomic.Int64 // microseconds by which the database's clock is ahead; see readClock

@@ -2,7 +2,7 @@ package sqlstore
 
 import (
 	"fmt"
-	"slices"
+	"strings"
 
 	"github.com/kith-nearby/kith/internal/store"
 )
@@ -51,17 +51,28 @@ func queuesOf(all []store.Webhook) []store.Webhook {
 	return rows
 }
 
-// hasQueue reports whether a webhook of this process wants the events of a queue.
-func (db *DB) hasQueue(queue int) bool {
-	if ids := db.webhooks.Load(); ids != nil {
-		for queues := range slices.Chunk(*ids, queuesPerWebhook) {
-			if queues[queue] != 0 {
-				return true
+// queueSetOf returns a bit for the queue of each row name.
+func queueSetOf(names []string) (set uint32) {
+	for _, name := range names {
+		if name == "" {
+			continue
+		}
+		set |= 1 << mainQueue // every webhook has one
+		for queue, kind := range queueKinds {
+			if strings.HasSuffix(name, kind.suffix) {
+				set |= 1 << queue
 			}
 		}
 	}
-	return false
+	return set
 }
+
+// hasQueue reports whether a webhook wants the events of a queue. Those of other nodes count, or
+// a node without the webhook would lose the events of its users.
+func (db *DB) hasQueue(queue int) bool { return db.queueSet.Load()&(1<<queue) != 0 }
+
+// Subscribed implements store.Subscriptions.
+func (db *DB) Subscribed() bool { return db.hasQueue(mainQueue) }
 
 // queues returns the row ids of the webhook at an index of this process's list. 0 stands for an absent row.
 func (db *DB) queues(index int) ([]int64, error) {

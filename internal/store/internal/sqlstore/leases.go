@@ -3,6 +3,8 @@ package sqlstore
 import (
 	"context"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/store"
 )
 
 // Lease implements store.Leases.
@@ -34,4 +36,14 @@ func (db *DB) EndLease(ctx context.Context, name, holder string) error {
 // LeaseHolder implements store.Leases.
 func (db *DB) LeaseHolder(ctx context.Context, name string) (holder string, err error) {
 	return readValue[string](ctx, db, "SELECT coalesce(max(holder), '') FROM lease WHERE name = ? AND expires > "+db.dialect.NowMillis, name)
+}
+
+// ListLeases implements store.Leases.
+func (db *DB) ListLeases(ctx context.Context) (all []store.Lease, err error) {
+	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
+		all, err = ScanRows(ctx, tx, func(l *store.Lease) []any { return []any{&l.Name, &l.Holder, &l.Expired} },
+			"SELECT name, holder, expires <= "+db.dialect.NowMillis+" FROM lease ORDER BY name")
+		return err
+	})
+	return all, err
 }

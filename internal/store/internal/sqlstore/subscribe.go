@@ -32,6 +32,7 @@ func (db *DB) Subscribe(ctx context.Context, all []store.Webhook, now presence.M
 		return err
 	}
 	rows := queuesOf(all)
+	db.queueSet.Store(queueSetOf(namesOf(rows))) // the others are about to be dropped
 	return db.unsubscribe(ctx, func(s subscriber) bool {
 		return !slices.ContainsFunc(rows, func(w store.Webhook) bool { return w.Name == s.Name })
 	})
@@ -46,10 +47,19 @@ func (db *DB) ExpireWebhooks(ctx context.Context, before presence.Millis) error 
 func (db *DB) RenewWebhooks(ctx context.Context, all []store.Webhook, now presence.Millis) error {
 	all = queuesOf(all)
 	ids := make([]int64, len(all))
-	return db.backend.Write(ctx, Write{Lock: Accounts, Committed: func() { db.webhooks.Store(&ids) }}, func(ctx context.Context, tx Tx) error {
+	var names []string
+	committed := func() {
+		db.webhooks.Store(&ids)
+		db.queueSet.Store(queueSetOf(names))
+	}
+	return db.backend.Write(ctx, Write{Lock: Accounts, Committed: committed}, func(ctx context.Context, tx Tx) error {
 		before, err := endpoints(ctx, tx)
 		if err != nil {
 			return err
+		}
+		names = namesOf(all)
+		for _, e := range before {
+			names = append(names, e.name)
 		}
 		for i, w := range all {
 			if i%queuesPerWebhook != mainQueue && w.Name == "" {
@@ -69,6 +79,13 @@ func (db *DB) RenewWebhooks(ctx context.Context, all []store.Webhook, now presen
 		}
 		return nil
 	})
+}
+
+func namesOf(rows []store.Webhook) (names []string) {
+	for _, w := range rows {
+		names = append(names, w.Name)
+	}
+	return names
 }
 
 // addEventCounts brings webhook.waiting up to date.
