@@ -63,11 +63,11 @@ func TestHost_TheLastAddressServesUntilThereIsAnotherAnswer(t *testing.T) {
 // Go reports the denial of one although the query that matters has failed.
 func TestHost_ADenialBesideAFailureIsNotBelieved(t *testing.T) {
 	for name, failure := range map[string]dnstest.Answer{
-		"SERVFAIL":         dnstest.Failure,
-		"REFUSED":          {Code: dnsmessage.RCodeRefused},
-		"NOTIMP":           {Code: dnsmessage.RCodeNotImplemented},
-		"FORMERR":          {Code: dnsmessage.RCodeFormatError},
-		"a lame referral":  {NoRecursion: true},
+		"SERVFAIL":        dnstest.Failure,
+		"REFUSED":         {Code: dnsmessage.RCodeRefused},
+		"NOTIMP":          {Code: dnsmessage.RCodeNotImplemented},
+		"FORMERR":         {Code: dnsmessage.RCodeFormatError},
+		"a lame referral": {NoRecursion: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dns := dnstest.Start(t, dnstest.Answer{IP: "127.0.0.7"})
