@@ -344,7 +344,7 @@ components:
           text: {type: string, maxLength: 280, description: The text of a greeting, examples: [Hello]}
     share:
       summary: Set the precision with which the user is shown
-      description: 'Without `user`, it sets the share with everyone. Answered by `ok`, or by `not_found` if the two are not friends. A restriction without `until` then still applies if they become friends.'
+      description: 'Without `user`, it sets the share with everyone. Answered by `ok`, or by `not_found` if the two are not friends. A restriction then still applies if they become friends.'
       examples:
         - summary: Hide from everyone
           payload: {"type": "share", "id": "q1", "mode": "none", "key": "k7Qp#2", "age_ms": 0}

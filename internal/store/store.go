@@ -192,7 +192,8 @@ type Friendships interface {
 	// Friend returns one friendship as id has it. With ErrNotFound the Friendship
 	// has Friend, and a Rev that is not below any that the two had until then.
 	Friend(ctx context.Context, id, friend presence.UserID) (model.Friendship, error)
-	// SetShare sets how id shares with friend, or gives ErrNotFound.
+	// SetShare sets how id shares with friend. If they are not friends, it gives ErrNotFound, and
+	// restricts the share with which their next friendship begins.
 	SetShare(ctx context.Context, id, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (model.Friendship, error)
 	// Requests returns who asked to be id's friend and has had no answer, at most limit,
 	// in the order in which they asked: who asks later hides nobody.

@@ -186,7 +186,7 @@ func TestChoices_AShareWithSomebodyWhoIsNotAFriendGetsOneAnswer(t *testing.T) {
 		want := hideFrom("ben")
 		require.Subset(t, want, msg{
 			"code":    "not_found",
-			"message": "You and this user are not friends. A restriction without an end applies if you become friends.",
+			"message": "You and this user are not friends. A restriction still applies if you become friends.",
 		})
 		for _, other := range []string{"cy", "dan", "nobody"} {
 			require.Equal(t, want, hideFrom(other), other)

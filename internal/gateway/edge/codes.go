@@ -50,7 +50,7 @@ var portErrors = []struct {
 	{greeting.ErrReportLimit, wire.TooMany, "id", "The person is blocked, but the report was not stored. You can report 20 people a day; report this one tomorrow from your list of blocks."},
 	{ports.ErrLiftLimit, wire.TooMany, "", "You can lift five blocks a day; try again tomorrow."},
 	{ports.ErrNotFriend, wire.NotFound, "", "You can introduce only your own friends; GET /v1/me lists them."},
-	{ports.ErrNoFriendship, wire.NotFound, "", "You and this user are not friends. A restriction without an end applies if you become friends."},
+	{ports.ErrNoFriendship, wire.NotFound, "", "You and this user are not friends. A restriction still applies if you become friends."},
 	{ports.ErrRemoved, wire.Conflict, "", "One of the two users has ended this friendship. If both want it back, repeat the call with ?restore=true."},
 	{ports.ErrNotFound, wire.NotFound, "", "No such user or request."},
 	{ports.ErrConflict, wire.Conflict, "", ""},

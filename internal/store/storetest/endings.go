@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/internal/work/job"
@@ -70,34 +71,77 @@ func testSOSAfterAGap(t *testing.T, s *fixture, db store.Database) {
 
 func testHideInAGap(t *testing.T, s *fixture, db store.Database) {
 	for path, befriend := range operatorPaths(t, db) {
-		for _, mode := range []presence.Mode{presence.Area, presence.None} {
+		for _, want := range []model.Share{
+			{Mode: presence.Area},
+			{Mode: presence.None},
+			{Mode: presence.None, Until: now + 1000, Then: presence.Exact},
+			{Mode: presence.Area, Until: now + 1000, Then: presence.None},
+			{Mode: presence.Exact, Until: now + 1000, Then: presence.None},
+		} {
 			a, b := s.user(t), s.user(t)
 			s.do(t, store.Befriend, a.ID, b.ID)
 			s.do(t, store.Separate, a.ID, b.ID)
-			_, err := db.SetShare(t.Context(), a.ID, b.ID, mode, 0, nil)
+			_, err := db.SetShare(t.Context(), a.ID, b.ID, want.Mode, want.Until, nil)
 			require.ErrorIs(t, err, store.ErrNotFound)
 			require.False(t, befriend(t.Context(), a, b))
 			_, all := s.friends(t, a.ID)
-			require.Equal(t, mode, all[0].Mine.Mode, path)
+			require.Equal(t, want, all[0].Mine, path)
 		}
 	}
 }
 
-func testAreaInAGapLimitsAKeptShare(t *testing.T, s *fixture, db store.Database) {
-	const end = now + 1000
-	for kept, want := range map[model.Share]model.Share{
-		{Mode: presence.Exact, Until: end, Then: presence.None}: {Mode: presence.Area, Until: end, Then: presence.None},
-		{Mode: presence.None, Until: end, Then: presence.Exact}: {Mode: presence.None, Until: end, Then: presence.Area},
-		{Mode: presence.None}: {Mode: presence.None},
+func testAShareInAGapOnlyRestricts(t *testing.T, s *fixture, db store.Database) {
+	const (
+		exact, area, none = presence.Exact, presence.Area, presence.None
+		soon, late        = now + 1000, now + 2000
+	)
+	lasting := func(mode presence.Mode) model.Share { return model.Share{Mode: mode} }
+	timed := func(mode presence.Mode, until presence.Millis, then presence.Mode) model.Share {
+		return model.Share{Mode: mode, Until: until, Then: then}
+	}
+	for _, c := range []struct {
+		kept  model.Share
+		mode  presence.Mode
+		until presence.Millis
+		want  model.Share
+	}{
+		{timed(exact, soon, none), area, 0, timed(area, soon, none)},
+		{timed(none, soon, exact), area, 0, timed(none, soon, area)},
+		{lasting(none), area, 0, lasting(none)},
+		{lasting(none), exact, 0, lasting(none)},
+		{lasting(none), exact, soon, lasting(none)},
+		{lasting(area), none, soon, timed(none, soon, area)},
+		{lasting(area), none, 0, model.Share{Mode: none, Then: area}},
+		{lasting(area), exact, soon, timed(area, soon, none)},
+		{timed(none, soon, exact), none, late, timed(none, late, exact)},
+		{timed(none, late, exact), none, soon, timed(none, late, exact)},
+		{timed(exact, late, none), none, soon, timed(none, soon, none)},
 	} {
 		a, b := s.user(t), s.user(t)
 		s.do(t, store.Befriend, a.ID, b.ID)
-		succeeds(t)(db.SetShare(t.Context(), a.ID, b.ID, kept.Mode, kept.Until, &kept.Then))
+		succeeds(t)(db.SetShare(t.Context(), a.ID, b.ID, c.kept.Mode, c.kept.Until, &c.kept.Then))
 		s.do(t, store.Separate, a.ID, b.ID)
-		_, err := db.SetShare(t.Context(), a.ID, b.ID, presence.Area, 0, nil)
+		_, err := db.SetShare(t.Context(), a.ID, b.ID, c.mode, c.until, nil)
 		require.ErrorIs(t, err, store.ErrNotFound)
-		require.Equal(t, want, s.do(t, store.Befriend, a.ID, b.ID).A.Mine)
+		require.Equal(t, c.want, s.do(t, store.Befriend, a.ID, b.ID).A.Mine, "%+v", c)
 	}
+}
+
+// A position from the time of a hide stays withheld, so the end of that hide must stay known.
+func testAShareInAGapKeepsTheEndOfAHide(t *testing.T, s *fixture, db store.Database) {
+	const ended = now - 1000
+	ctx := fence.WithChoice(t.Context(), fence.Choice{Read: time.UnixMilli(int64(now))})
+	a, b := s.user(t), s.user(t)
+	s.do(t, store.Befriend, a.ID, b.ID)
+	succeeds(t)(db.SetShare(t.Context(), a.ID, b.ID, presence.None, ended, nil))
+	s.do(t, store.Separate, a.ID, b.ID)
+	_, err := db.SetShare(ctx, a.ID, b.ID, presence.Exact, now+1000, nil)
+	require.ErrorIs(t, err, store.ErrNotFound)
+	require.Equal(t, model.Share{Until: now + 1000, Then: presence.None}, s.do(t, store.Befriend, a.ID, b.ID).A.Mine)
+	ends := db.(interface {
+		LastRestrictionEnd(context.Context, presence.UserID, presence.Millis) (presence.Millis, error)
+	})
+	returns(t, ended)(ends.LastRestrictionEnd(ctx, a.ID, now))
 }
 
 func testRemovalsOfUsersLast(t *testing.T, s *fixture, db store.Database) {

@@ -22,7 +22,8 @@ func RunFriendSync(t *testing.T, db store.Database) {
 	s := &fixture{Database: db}
 	for name, run := range map[string]func(*testing.T, *fixture, store.Database){
 		"Replace": testReplaceFriends, "Skips": testReplaceFriendsSkips, "FullList": testReplaceFullFriendList,
-		"AnSOSAfterAGap": testSOSAfterAGap, "S7_AHideInAGap": testHideInAGap, "S7_AnAreaInAGap": testAreaInAGapLimitsAKeptShare,
+		"AnSOSAfterAGap": testSOSAfterAGap, "S7_AHideInAGap": testHideInAGap, "S7_AShareInAGapOnlyRestricts": testAShareInAGapOnlyRestricts,
+		"S7_AShareInAGapKeepsTheEndOfAHide": testAShareInAGapKeepsTheEndOfAHide,
 		"S10_RemovalsOfUsersLast": testRemovalsOfUsersLast, "S11_ErasedIDs": testErasedIDs,
 		"Events": testFriendshipEvents, "ConcurrentEvents": testConcurrentFriendshipEvents, "ChooseForAll": testChooseForAll,
 	} {

@@ -166,21 +166,32 @@ func (m *reference) requests(id presence.UserID) (askers []presence.PublicID) {
 	return askers
 }
 
-// restrictInGap is SetShare for two who are not friends.
+// restrictInGap is SetShare for two who are not friends. Shares end at now or a second later.
 func (m *reference) restrictInGap(w way, mode presence.Mode, until presence.Millis) {
-	lasting := mode != presence.Exact && until == 0
 	_, a := m.users[w.from]
 	_, b := m.users[w.to]
 	bothExist := a && b && w.from != w.to
-	if !lasting || !bothExist || m.blocked[w.back()] {
+	if !bothExist || m.blocked[w.back()] {
 		return
 	}
 	kept := m.kept[w]
-	if mode == presence.None {
-		kept = model.Share{}
+	want := model.NewShare(mode, until, nil, kept)
+	phases := func(s model.Share) [3]presence.Mode { return [...]presence.Mode{s.At(0), s.At(now), s.At(now + 1000)} }
+	var both [3]presence.Mode
+	for i := range both {
+		both[i] = max(phases(kept)[i], phases(want)[i])
 	}
-	if kept.Mode = model.Tighter(kept.Mode, mode); kept.Until != 0 {
-		kept.Then = model.Tighter(kept.Then, mode)
+	tighter := model.Share{Mode: both[0], Until: now, Then: both[2]}
+	if both[1] != both[2] {
+		tighter = model.Share{Mode: max(both[0], both[1]), Until: now + 1000, Then: both[2]}
 	}
-	m.kept[w] = kept
+	switch {
+	case both == phases(want):
+		m.kept[w] = want
+	case both == phases(kept):
+	case tighter.Mode == tighter.Then:
+		m.kept[w] = model.NewShare(tighter.Mode, 0, nil, kept)
+	default:
+		m.kept[w] = tighter
+	}
 }

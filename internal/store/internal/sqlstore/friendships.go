@@ -43,29 +43,25 @@ func (db *DB) Friend(ctx context.Context, id, friend presence.UserID) (f model.F
 
 // SetShare implements store.Friendships.
 func (db *DB) SetShare(ctx context.Context, id, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (model.Friendship, error) {
+	inGap := restrictKept(choiceTime(ctx), mode, until, then)
 	ctx, update := chooseShare(ctx, id, friend, mode, until, then)
-	var inGap presence.Mode
-	if until == 0 {
-		inGap = mode
-	}
 	f, _, err := db.updateShare(ctx, id, friend, update, inGap)
 	return f, err
 }
 
 // ExpireShare implements store.ShareExpiry.
 func (db *DB) ExpireShare(ctx context.Context, id, friend presence.UserID, now presence.Millis) (model.Friendship, bool, error) {
-	return db.updateShare(ctx, id, friend, expireAt(now), presence.Exact)
+	return db.updateShare(ctx, id, friend, expireAt(now), nil)
 }
 
-// updateShare fails with store.ErrNotFound if the two are not friends, after it has passed inGap to restrictInGap.
-func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, update shareUpdate, inGap presence.Mode) (f model.Friendship, changed bool, err error) {
+// updateShare fails with store.ErrNotFound if the two are not friends. It then applies inGap, unless that is nil.
+func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, update shareUpdate, inGap keptUpdate) (f model.Friendship, changed bool, err error) {
 	read := Statement{selectFriendship, []any{int64(id), int64(friend)}, friendshipFields(&f)}
 	var is newShare
 	err = db.submit(ctx, &member{scope: ofUsers(id, friend), reads: []Statement{read}, do: func(ctx context.Context, tx *loggedTx) (err error) {
 		if f.Friend == 0 {
-			tx.restrictInGap(id, friend, inGap)
 			is.refusal = store.ErrNotFound
-			return nil
+			return tx.updateKept(ctx, id, friend, inGap)
 		}
 		is, err = update(ctx, tx, f.Mine)
 		is.record(tx, id, friend)
@@ -112,22 +108,42 @@ func (l *loggedTx) keep(user, friend presence.UserID, s model.Share) {
 	}
 }
 
-// restrictInGap keeps a lasting restriction towards somebody who is not a friend. A stale list may have
-// dropped the friend a moment ago, and the next would restore the friendship with an exact share.
-// Any id can be named, so it has a limit. A user who blocks this one does not exist for it (S5).
-func (l *loggedTx) restrictInGap(user, other presence.UserID, mode presence.Mode) {
-	if mode == presence.Exact || user == other {
-		return
+// keptUpdate returns what becomes of the share with which the next friendship of two users begins.
+type keptUpdate func(kept model.Share) newShare
+
+// restrictKept is a user's choice of a share with somebody who is not a friend. A stale list may have
+// dropped the friend a moment ago, and the next would restore the friendship with the kept share.
+// The choice is answered as a failure, so it only ever restricts.
+func restrictKept(now presence.Millis, mode presence.Mode, until presence.Millis, then *presence.Mode) keptUpdate {
+	return func(kept model.Share) newShare {
+		is := newShare{Share: intersect(kept, model.NewShare(mode, until, then, kept), now)}
+		is.ends(kept, now)
+		return is
 	}
-	update := "mode = excluded.mode, until = 0, then_mode = 0"
-	if mode == presence.Area { // it limits both phases of a kept share, and ends no hide
-		update = "mode = " + greatest("kept.mode", "excluded.mode") +
-			", then_mode = CASE WHEN kept.until = 0 THEN kept.then_mode ELSE " + greatest("kept.then_mode", "excluded.mode") + " END"
+}
+
+// updateKept can be called for any id, so the kept shares of a user have a limit. Whether other exists,
+// or blocks the user, is decided within one statement, so that the two cases take the same time (S5).
+func (l *loggedTx) updateKept(ctx context.Context, user, other presence.UserID, update keptUpdate) error {
+	if update == nil || user == other {
+		return nil
 	}
+	var kept model.Share
+	read := Statement{"SELECT mode, until, then_mode FROM kept WHERE user = ? AND friend = ?", []any{int64(user), int64(other)}, []any{&kept.Mode, &kept.Until, &kept.Then}}
+	if err := read.run(ctx, l); err != nil {
+		return err
+	}
+	is := update(kept)
+	if is.Share == kept || is.Share == (model.Share{}) {
+		return nil
+	}
+	is.record(l, user, other)
 	l.later(`INSERT INTO kept (user, friend, mode, until, then_mode)
-		SELECT a.id, b.id, CAST(?3 AS BIGINT), 0, 0 FROM user a CROSS JOIN user b WHERE a.id = ?1 AND b.id = ?2
-			AND NOT EXISTS (SELECT 1 FROM blocked WHERE user = ?2 AND other = ?1) AND (SELECT count(*) FROM kept WHERE user = ?1) < `+maxFriends+`
-		ON CONFLICT (user, friend) DO UPDATE SET `+update, int64(user), int64(other), int(mode))
+		SELECT a.id, b.id, CAST(?3 AS BIGINT), CAST(?4 AS BIGINT), CAST(?5 AS BIGINT) FROM user a CROSS JOIN user b WHERE a.id = ?1 AND b.id = ?2
+			AND NOT EXISTS (SELECT 1 FROM blocked WHERE user = ?2 AND other = ?1) AND (SELECT count(*) FROM kept WHERE user = ?1 AND friend <> ?2) < `+maxFriends+`
+		ON CONFLICT (user, friend) DO UPDATE SET mode = excluded.mode, until = excluded.until, then_mode = excluded.then_mode`,
+		int64(user), int64(other), int(is.Mode), int64(is.Until), int(is.Then))
+	return nil
 }
 
 // queueRows writes the rows of a wave. PostgreSQL prepares the tables' constraints anew for each

@@ -54,9 +54,23 @@ func chooseShare(caller context.Context, user, friend presence.UserID, mode pres
 	}
 }
 
-// narrow returns a share that from now on reveals no more than was or want. If nothing of
+// narrow returns a share that from now on reveals no more than stored or want. If nothing of
 // want remains, it returns fence.ErrReveals; a hide of a user who is hidden already succeeds.
 func narrow(stored, want model.Share, now presence.Millis) (model.Share, error) {
+	both := intersect(stored, want, now)
+	loosens := want.Mode == presence.Exact && stored.At(now) != presence.Exact
+	switch {
+	case both == want, want.Mode == presence.None:
+		return both, nil
+	case both == stored, loosens:
+		return stored, fence.ErrReveals
+	}
+	return both, nil
+}
+
+// intersect returns a share that from now on reveals no more than stored or want. It is want itself
+// if that qualifies, and otherwise stored if that does.
+func intersect(stored, want model.Share, now presence.Millis) model.Share {
 	was := stored.From(now)
 	a, b := cmp.Or(was.Until, want.Until, now), cmp.Or(want.Until, was.Until, now)
 	first, last := min(a, b), max(a, b)
@@ -65,20 +79,18 @@ func narrow(stored, want model.Share, now presence.Millis) (model.Share, error) 
 	for i, mode := range phases(want) {
 		tight[i] = model.Tighter(tight[i], mode)
 	}
-	switch {
-	case tight == phases(want):
-		return want, nil
-	case tight == phases(was) && want.Mode == presence.None:
-		return stored, nil
-	case tight == phases(was), want.Mode == presence.Exact && was.Mode != presence.Exact:
-		return stored, fence.ErrReveals
+	switch tight {
+	case phases(want):
+		return want
+	case phases(was):
+		return stored
 	}
 	s := model.Share{Mode: tight[0], Until: first, Then: tight[2]}
 	if tight[1] != tight[2] { // a share has only two phases
 		s.Mode, s.Until = model.Tighter(tight[0], tight[1]), last
 	}
 	if s.Mode == s.Then {
-		return model.NewShare(s.Mode, 0, nil, was), nil
+		return model.NewShare(s.Mode, 0, nil, was)
 	}
-	return s, nil
+	return s
 }
