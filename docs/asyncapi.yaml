@@ -745,7 +745,7 @@ components:
       summary: Names and colours of other users
       description: |
         Sent before the first message that shows a person on this connection, and again when their name or colour
-        changes. An entry replaces that person's previous one. A person without an entry has neither name nor colour.
+        changes. An entry replaces that person's previous one. A person without an entry has neither name nor colour, or is only in `asked` or `blocked`.
       examples:
         - payload: {"type": "people", "people": [{"user": "bob", "name": "Bob", "color": "#3b62c4"}]}
       payload:

@@ -159,7 +159,7 @@ func (all *announcement) relation(user presence.UserID, was model.Relation, is m
 
 func (all *announcement) pair(c *store.PairChange) {
 	out, x, y := &c.Outcome, c.A, c.B
-	all.relation(x.ID, out.Was, model.Row{User: y.Public, List: out.Is, Share: out.A.Mine, Match: out.Match, Greeting: c.Greeter}, c.GreetingIDs.OfB)
+	all.relation(x.ID, out.Was, model.Row{User: y.Public, List: out.Is, Share: out.A.Mine, Match: out.Match, Greeting: c.Greeter, Via: c.Via}, c.GreetingIDs.OfB)
 	all.relation(y.ID, out.BackWas, model.Row{User: x.Public, List: out.BackIs, Share: out.B.Mine, Match: out.Match, Greeting: c.Greeting, Via: c.Via}, c.GreetingIDs.OfA)
 	block := c.Op == store.Block || c.Op == store.Shun
 	if block || c.Op == store.Unblock {

@@ -28,7 +28,7 @@ type Row struct {
 	Share   Share // of Friends: how the user shares with them
 	// Greeting is set if the user knows them only by a greeting, and must not be shown their Card.
 	Greeting *Greeting `cbor:",omitempty"`
-	// Via is set for Asking if this friend of the user has introduced them.
+	// Via is set for Asking and Asked if this friend of the user has introduced them.
 	Via presence.PublicID `cbor:",omitempty"`
 	// Match is set for a new friend who is a match. Later rows about that friend omit it.
 	Match bool `cbor:",omitempty"`

@@ -68,7 +68,7 @@ type User struct {
 type Shown struct {
 	User    User              // after it
 	Changed bool              // if not, nothing else is set
-	Viewers []presence.UserID // who have the user in one of the lists of People or are in a room with them, in any order
+	Viewers []presence.UserID // who see the name in one of the lists of People or are in a room with them, in any order
 	Stays   []model.Stay      // in the rooms where the user is present, as they are now
 }
 

@@ -41,7 +41,9 @@ function changed(before, message) {
 
 /** A page of GET /v1/me as a message: there the names stand in the rows of people. */
 function asMessage(page) {
-  const people = [page.friends, ...LISTS.map((list) => page[list])].flat();
+  // These lists may withhold a name that the socket has sent, such as that of somebody in a room.
+  const named = [...page.asked, ...page.blocked].filter(({ name, color }) => name || color);
+  const people = [...page.friends, ...page.requests, ...named];
   return { ...page, friends: page.friends.map(({ name, color, ...friend }) => friend), people };
 }
 

@@ -20,8 +20,8 @@ type MeBody struct {
 	Friends  []MyFriendBody `json:"friends" doc:"At most 200, ordered by id, regardless of distance and presence"`
 	Next     string         `json:"next,omitempty" doc:"The cursor of the next page of friends; absent on the last"`
 	Requests []PersonBody   `json:"requests" doc:"Pending friend requests to me, oldest first"`
-	Asked    []PersonBody   `json:"asked" doc:"Pending friend requests from me, oldest first"`
-	Blocked  []PersonBody   `json:"blocked" doc:"Users I have blocked"`
+	Asked    []PersonBody   `json:"asked" doc:"Pending friend requests from me, oldest first. Only a request that follows an introduction has a name and colour"`
+	Blocked  []PersonBody   `json:"blocked" doc:"Users I have blocked. Only those who were my friends until then have a name and colour"`
 	Devices  []MyDeviceBody `json:"devices" doc:"My current and recent devices"`
 	Partial  []string       `json:"partial,omitempty" doc:"Nodes that did not answer; friends there may appear offline"`
 	Pools    []string       `json:"pools,omitempty" doc:"The pools of strangers that this token or browser may join"`
@@ -76,7 +76,7 @@ func (p *publicAPI) registerMe() {
 	op := huma.Operation{
 		OperationID: "change-me", Method: http.MethodPut, Path: "/v1/me", Tags: []string{"user"},
 		Summary:     "Change my name, my colour, and whether friends see my arrivals",
-		Description: "Friends and users with a pending request see the change immediately. Absent fields are unchanged; an empty string removes the value. Name and colour are limited to one change every 6 seconds, with a burst of 10.",
+		Description: "Friends and users whom I have sent a request see the change immediately. Absent fields are unchanged; an empty string removes the value. Name and colour are limited to one change every 6 seconds, with a burst of 10.",
 		Security:    needsUser, Middlewares: huma.Middlewares{p.asUser, jsonBody},
 		DefaultStatus: http.StatusNoContent, MaxBodyBytes: cardBytes, BodyReadTimeout: bodyWithin,
 	}

@@ -83,7 +83,7 @@ func (c *Conn) tellMe(m *model.Me) {
 	p := c.out.waiting()
 	p.news.apply(m)
 	for i := range m.Rows {
-		if !m.Rows[i].Removed && m.Rows[i].Greeting == nil {
+		if showsName(&m.Rows[i]) {
 			c.out.meet(p, m.Rows[i].User)
 		}
 	}
@@ -92,6 +92,15 @@ func (c *Conn) tellMe(m *model.Me) {
 		return
 	}
 	c.wake()
+}
+
+// showsName reports whether a row comes with its user's name. Anybody can ask or block any id, so
+// those rows do not, except after an introduction. The client already has the name of a blocked friend.
+func showsName(row *model.Row) bool {
+	if row.Removed || row.Greeting != nil {
+		return false
+	}
+	return row.List == model.Friends || row.List == model.Asking || row.Via != ""
 }
 
 // takeNews moves them to f. The caller holds c.mu.

@@ -325,7 +325,7 @@ func (r *reapplier) block(d difference) error {
 		return errUnchanged
 	}
 	// Unlike Block, Shun also works if the other user blocks this one.
-	if _, err := r.db.Do(r.ctx, store.Shun, d.user(0), other, 0); err != nil {
+	if _, err := r.db.Do(r.ctx, store.Shun, d.user(0), other, sqlstore.LongAgo); err != nil {
 		return err
 	}
 	return r.exec("UPDATE blocked SET stranger = ? WHERE user = ? AND other = ?")(difference{d.int(2), d[0], int64(other)})

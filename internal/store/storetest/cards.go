@@ -2,6 +2,7 @@ package storetest
 
 import (
 	"context"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -41,31 +42,49 @@ func testCards(t *testing.T, s *fixture) {
 	require.ErrorIs(t, err, store.ErrNotFound)
 }
 
-// testViewers: whoever has somebody in a list sees the name in it.
+// testViewers: anybody can ask or block any id, so neither shows that user's name.
 func testViewers(t *testing.T, s *fixture) {
 	ctx := context.Background()
-	me := s.user(t)
-	s.user(t) // a stranger to me
-	name := "Me"
-	var want []presence.UserID
-	for _, op := range []store.Op{store.Befriend, store.Request, store.Block} {
-		u := s.user(t)
-		s.do(t, op, u.ID, me.ID)
-		want = append(want, u.ID)
-	}
-	asked := s.user(t)
-	s.do(t, store.Request, me.ID, asked.ID)
-	want = append(want, asked.ID)
-	shown, err := s.SetCard(ctx, me.ID, model.CardChange{Name: &name})
-	require.NoError(t, err)
-	require.ElementsMatch(t, want, shown.Viewers)
-	for _, id := range want {
-		p, err := s.People(ctx, id, "", 10)
+	for name, c := range map[string]struct {
+		steps []step // the viewer is a, and the named user b
+		sees  bool
+	}{
+		"a friend":                  {[]step{{store.Befriend, false}}, true},
+		"is asked":                  {[]step{{store.Request, true}}, true},
+		"has asked":                 {[]step{{store.Request, false}}, false},
+		"is accepted":               {[]step{{store.Request, false}, {store.Accept, true}}, true},
+		"has blocked an id":         {[]step{{store.Block, false}}, false},
+		"has asked, and blocked":    {[]step{{store.Request, false}, {store.Block, false}}, false},
+		"has blocked a friend":      {[]step{{store.Befriend, false}, {store.Block, false}}, true},
+		"has asked a former friend": {[]step{{store.Befriend, false}, {store.Remove, true}, {store.Request, false}}, false},
+	} {
+		viewer, named := s.user(t), s.user(t)
+		s.play(t, c.steps, viewer, named)
+		shown, err := s.SetCard(ctx, named.ID, model.CardChange{Name: new("Lee"), Color: new("#3b62c4")})
 		require.NoError(t, err)
-		shown := append(append(p.Requests, p.Asked...), p.Blocked...)
+		require.Equal(t, c.sees, slices.Contains(shown.Viewers, viewer.ID), name)
+
+		p, err := s.People(ctx, viewer.ID, "", 10)
+		require.NoError(t, err)
+		listed := slices.Concat(p.Requests, p.Asked, p.Blocked)
 		for _, f := range p.Friends {
-			shown = append(shown, model.Person{User: f.Public, Card: f.Card})
+			listed = append(listed, model.Person{User: f.Public, Card: f.Card})
 		}
-		require.Equal(t, []model.Person{{User: me.Public, Card: presence.Card{Name: name}}}, shown)
+		want := model.Person{User: named.Public}
+		if c.sees {
+			want.Card = shown.User.Card
+		}
+		require.Equal(t, []model.Person{want}, listed, name)
 	}
+
+	// A block outlasts the erasure of its id, whose next user the blocker has never known.
+	viewer, erased := s.user(t), s.user(t)
+	s.play(t, []step{{store.Befriend, false}, {store.Block, false}}, viewer, erased)
+	succeeds(t)(s.Erase(ctx, erased.ID))
+	next, _, err := s.Ensure(ctx, erased.Public, now)
+	require.NoError(t, err)
+	succeeds(t)(s.SetCard(ctx, next.ID, model.CardChange{Name: new("Lee")}))
+	p, err := s.People(ctx, viewer.ID, "", 10)
+	require.NoError(t, err)
+	require.Equal(t, []model.Person{{User: next.Public}}, p.Blocked)
 }

@@ -21,7 +21,7 @@ var userTests = []test{
 	{"S3_SetAllRaisesAllRev", testSetAll},
 	{"UnknownUsersAreNotFound", testUnknown},
 	{"Cards", testCards},
-	{"ViewersSeeTheName", testViewers},
+	{"WhoSeesTheName", testViewers},
 }
 
 func testIDs(t *testing.T, s *fixture) {

@@ -124,3 +124,19 @@ test("me: a new name goes to the node, and what the node says against it comes b
   assert.deepEqual(asked, [["PUT", "/v1/me", "Bearer a token", '{"name":"A"}']]);
   await w.client.close();
 });
+
+test("me: the lists of asked and blocked people remove no name that the socket has sent", async () => {
+  const { calls, fetch } = fakeFetch();
+  const w = fakeClient({ people: true, fetch });
+  await w.open();
+  w.ws.say({ type: "people", people: ["ann", "bob", "cid"].map((user) => ({ user, name: user.toUpperCase() })) });
+  const answer = page({ asked: [{ user: "ann" }, { user: "dan", name: "DAN" }], blocked: [{ user: "bob" }], requests: [{ user: "cid" }] });
+  calls[0].answer(answer);
+  await settle();
+  const refreshed = w.client.refresh();
+  await settle();
+  calls[1].answer(answer);
+  await refreshed;
+  assert.deepEqual([...w.client.me.cards.values()].map(({ name }) => name).sort(), ["ANN", "BOB", "DAN"]);
+  await w.client.close();
+});

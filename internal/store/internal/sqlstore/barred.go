@@ -46,8 +46,8 @@ func needUnbar(ctx context.Context, tx Tx, public presence.PublicID) error {
 // unbar makes what bar has kept hold for u, who is new.
 func unbar(ctx context.Context, tx Tx, u store.User) error {
 	blockers, err := ScanColumn[presence.UserID](ctx, tx,
-		"INSERT INTO blocked (user, other, stranger) SELECT user, ?1, stranger FROM barred WHERE former = ?2 AND mode IS NULL RETURNING user",
-		int64(u.ID), former(u.Public))
+		"INSERT INTO blocked (user, other, stranger, since) SELECT user, ?1, stranger, CAST(?3 AS BIGINT) FROM barred WHERE former = ?2 AND mode IS NULL RETURNING user",
+		int64(u.ID), former(u.Public), int64(LongAgo))
 	if err != nil {
 		return err
 	}

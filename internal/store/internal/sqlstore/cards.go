@@ -31,7 +31,8 @@ func (db *DB) SetCard(ctx context.Context, id presence.UserID, change model.Card
 			return err
 		}
 		s.Viewers, err = ScanColumn[presence.UserID](ctx, tx,
-			`SELECT asker FROM request WHERE asked = ?1 AND stranger <> 1 UNION SELECT user FROM blocked WHERE other = ?1 AND stranger = 0
+			`SELECT asker FROM request r WHERE asked = ?1 AND stranger <> 1 AND `+wasIntroduced+`
+			UNION SELECT user FROM blocked b WHERE other = ?1 AND stranger = 0 AND `+wasFriend+`
 			EXCEPT SELECT asked FROM greeting WHERE asker = ?1 AND state = 1
 			UNION SELECT friend FROM friendship WHERE user = ?1 UNION SELECT asked FROM request WHERE asker = ?1 AND stranger = 0
 			UNION SELECT o.user FROM stay s JOIN stay o ON o.room = s.room AND o.here = 1 AND o.user <> ?1 WHERE s.user = ?1 AND s.here = 1`, int64(id))

@@ -10,6 +10,15 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
+// Anybody can ask or block any id, so those lists show a name only if the user has been shown it before.
+const (
+	wasIntroduced = "r.via <> 0"  // of the request r
+	wasFriend     = "b.since = 0" // of the block b
+)
+
+// LongAgo is the time of a block that applies at once, although it has ended no friendship.
+const LongAgo presence.Millis = 1
+
 // People implements store.Circles.
 func (db *DB) People(ctx context.Context, id presence.UserID, after presence.PublicID, limit int) (p store.People, err error) {
 	done, err := db.admitLogin(ctx)
@@ -17,16 +26,20 @@ func (db *DB) People(ctx context.Context, id presence.UserID, after presence.Pub
 		return p, err
 	}
 	defer done()
-	// If greeted is true, the user appears under the alias of a greeting.
-	persons := func(to *[]model.Person, who, from, greeted, text, via, where string) Query {
-		return Query{"SELECT " + who + ", u.name, u.color, " + greeted + ", coalesce(g.name, ''), coalesce(" + text + ", ''), " + via + " FROM " + from +
+	// If greeted is true, the user appears under the alias of a greeting. Unless named is, only the id appears.
+	persons := func(to *[]model.Person, who, from, named, greeted, text, via, where string) Query {
+		return Query{"SELECT " + who + ", u.name, u.color, " + named + ", " + greeted + ", coalesce(g.name, ''), coalesce(" + text + ", ''), " + via + " FROM " + from +
 			" LEFT JOIN greeting g ON g.asker = u.id AND g.asked = ?1 AND g.state = 1 WHERE " + where + " LIMIT ?2", []any{int64(id), store.MaxFriends}, func(row Row) error {
 			var one model.Person
 			var g model.Greeting
-			var greeted bool
-			err := row.Scan(&one.User, &one.Card.Name, &one.Card.Color, &greeted, &g.Name, &g.Text, &one.Via)
-			if greeted {
+			var card presence.Card
+			var named, greeted bool
+			err := row.Scan(&one.User, &card.Name, &card.Color, &named, &greeted, &g.Name, &g.Text, &one.Via)
+			switch {
+			case greeted:
 				one.Card, one.Greeting = presence.Card{Name: g.Name}, &g
+			case named:
+				one.Card = card
 			}
 			*to = append(*to, one)
 			return err
@@ -37,9 +50,9 @@ func (db *DB) People(ctx context.Context, id presence.UserID, after presence.Pub
 		if err := readAll(ctx, tx,
 			Query{selectUser + "id = ?", []any{int64(id)}, func(row Row) error { return row.Scan(userFields(&p.User)...) }},
 			db.readFriendsAfter(id, after, limit, &all),
-			persons(&p.Requests, requestSender, "request r JOIN user u ON u.id = r.asker", "r.stranger <> 0", "g.text", requestVia, "r.asked = ?1 AND u.suspended = 0 ORDER BY r.id"),
-			persons(&p.Asked, "u.public", "request r JOIN user u ON u.id = r.asked", "g.asker IS NOT NULL", "NULL", "''", "r.asker = ?1 AND r.stranger <> 1 ORDER BY r.id"),
-			persons(&p.Blocked, "u.public", "blocked b JOIN user u ON u.id = b.other", "g.asker IS NOT NULL", "NULL", "''", "b.user = ?1 AND b.stranger = 0 ORDER BY b.other"),
+			persons(&p.Requests, requestSender, "request r JOIN user u ON u.id = r.asker", "true", "r.stranger <> 0", "g.text", requestVia, "r.asked = ?1 AND u.suspended = 0 ORDER BY r.id"),
+			persons(&p.Asked, "u.public", "request r JOIN user u ON u.id = r.asked", wasIntroduced, "g.asker IS NOT NULL", "NULL", "''", "r.asker = ?1 AND r.stranger <> 1 ORDER BY r.id"),
+			persons(&p.Blocked, "u.public", "blocked b JOIN user u ON u.id = b.other", wasFriend, "g.asker IS NOT NULL", "NULL", "''", "b.user = ?1 AND b.stranger = 0 ORDER BY b.other"),
 		); err != nil {
 			return err
 		}
