@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
@@ -135,6 +136,35 @@ func TestG1_JoinLeavesOutWhatFollowsFromAFault(t *testing.T) {
 	require.NoError(t, Join(nil, nil))
 	other := errors.New("other")
 	require.Equal(t, other, Join(first, other))
+}
+
+// A new secret would sign everybody out, so a secret that was not read must not be reported as missing.
+func TestG1_ASettingThatWasNotReadIsNotReportedAsMissing(t *testing.T) {
+	const secret = "0123456789abcdef0123456789abcdef"
+	only := func(src Sources, want string) {
+		c, _, err := Load(src)
+		err = Join(err, c.ValidateServe())
+		assert.ErrorContains(t, err, "has 1 error:")
+		assert.ErrorContains(t, err, want)
+	}
+	dir := t.TempDir()
+	file := filepath.Join(dir, "kith.yaml")
+	for text, want := range map[string]string{
+		"auth:\n\ths256_secret: " + secret:             "line 2 is indented with a tab",
+		"log: {}\n---\nauth:\n  hs256_secret: " + secret: "a second YAML document",
+		"auth:\n  hs256_secert: " + secret:             "did you mean auth.hs256_secret?",
+		"auth:\n  secret: " + secret:                   "unknown key",
+		"auht:\n  hs256_secret: " + secret:             "did you mean auth.hs256_secret?",
+		"auth:\nhs256_secret: " + secret:               "unknown key",
+		"node:\n  auth:\n    hs256_secret: " + secret:   "unknown key",
+		"auth:\n  - hs256_secret: " + secret:           "not a section",
+		"auth:\n  hs256_secret:" + secret:              "not a section",
+	} {
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		only(Sources{File: file}, want)
+	}
+	only(Sources{File: filepath.Join(dir, "absent.yaml")}, "no such file")
+	only(Sources{Env: []string{"KITH_AUTH_HS256_SECRET_FILE=" + filepath.Join(dir, "absent")}}, "cannot be read")
 }
 
 // A Kubernetes Service named kith, or one whose name begins so, sets a dozen variables.

@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -12,7 +13,13 @@ type Fault struct {
 	From  string // where it was set: "file kith.yaml", "env KITH_NODE_LISTEN"…; "" = anywhere
 	Wrong string // what is wrong
 	Do    string // what to do about it
+
+	// lost is part of the name of each key whose value may be missing because of this fault.
+	lost string
 }
+
+// allKeys is part of every key's name.
+const allKeys = "."
 
 func (f Fault) Error() string {
 	var b strings.Builder
@@ -52,12 +59,11 @@ func (fs Faults) Err() error {
 	return fs
 }
 
-// Join returns the faults of all errors as one, or nil. A key that is at fault
-// in one error is left out of those after it, which saw its default instead. An
-// error without Faults is returned as it is.
+// Join returns the faults of all errors as one, or nil. A key that is at fault in one error,
+// or that one error has kept from being read, is left out of those after it, which saw its
+// default instead. An error without Faults is returned as it is.
 func Join(errs ...error) error {
 	var all Faults
-	seen := map[string]bool{}
 	for _, err := range errs {
 		var fs Faults
 		switch {
@@ -66,17 +72,22 @@ func Join(errs ...error) error {
 		case !errors.As(err, &fs):
 			return err
 		}
-		before := len(all)
+		earlier := all
 		for _, f := range fs {
-			if f.Key == "" || !seen[f.Key] {
+			if !slices.ContainsFunc(earlier, f.followsFrom) {
 				all = append(all, f)
 			}
 		}
-		for _, f := range all[before:] {
-			seen[f.Key] = true
-		}
 	}
 	return all.Err()
+}
+
+func (f Fault) followsFrom(earlier Fault) bool {
+	if f.Key == "" {
+		return false
+	}
+	wasLost := earlier.lost != "" && strings.Contains(f.Key, earlier.lost)
+	return f.Key == earlier.Key || wasLost
 }
 
 func (fs *Faults) add(key, wrong, do string) {

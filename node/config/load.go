@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -213,9 +214,11 @@ func (l *loading) filesOf(environ []string) (named []string) {
 		text, err := readSome(path)
 		switch {
 		case err != nil:
-			l.whole("env "+name, "names a file that cannot be read ("+err.Error()+")", "check the path and its permissions")
+			l.faults = append(l.faults, Fault{
+				From: "env " + name, Wrong: "names a file that cannot be read (" + err.Error() + ")", Do: "check the path and its permissions", lost: keyOfEnv(of),
+			})
 		case slices.ContainsFunc(environ, func(v string) bool { return strings.HasPrefix(v, of+"=") && v != of+"=" }):
-			l.whole("env "+name, "is set and "+of+" too", "remove one of them")
+			l.faults = append(l.faults, Fault{From: "env " + name, Wrong: "is set and " + of + " too", Do: "remove one of them"})
 		case len(bytes.TrimRight(text, "\r\n")) == 0:
 			l.warn("%s names an empty file, and is ignored", name)
 		default:
@@ -274,7 +277,7 @@ func (l *loading) layer(k *koanf.Koanf, from func(key string) string) {
 			}
 		case sections[key]:
 			if m, isMap := raw.(map[string]any); raw != nil && (!isMap || len(m) > 0) {
-				l.faults = append(l.faults, Fault{Key: key, From: from(key), Wrong: "is " + describe(raw) + ", not a section", Do: "put its keys below it, indented"})
+				l.faults = append(l.faults, Fault{Key: key, From: from(key), Wrong: "is " + describe(raw) + ", not a section", Do: "put its keys below it, indented", lost: key + "."})
 			}
 		default:
 			l.unknown(key, from(key), nearest(key, keyNames()))
@@ -282,8 +285,9 @@ func (l *loading) layer(k *koanf.Koanf, from func(key string) string) {
 	}
 }
 
+// whole records that a source was not read at all.
 func (l *loading) whole(from, wrong, do string) {
-	l.faults = append(l.faults, Fault{From: from, Wrong: wrong, Do: do})
+	l.faults = append(l.faults, Fault{From: from, Wrong: wrong, Do: do, lost: allKeys})
 }
 
 func (l *loading) unknown(key, from, near string) {
@@ -294,7 +298,9 @@ func (l *loading) unknown(key, from, near string) {
 	if strings.Contains(key, "\u00a0") {
 		do = "it contains a no-break space; retype the line"
 	}
-	l.faults = append(l.faults, Fault{Key: key, From: from, Wrong: "unknown key", Do: do})
+	// The key is misspelt, or its last part is in the wrong section or abbreviated.
+	lost := cmp.Or(near, key[strings.LastIndex(key, ".")+1:])
+	l.faults = append(l.faults, Fault{Key: key, From: from, Wrong: "unknown key", Do: do, lost: lost})
 }
 
 func keyNames() []string {
