@@ -51,7 +51,7 @@ func newRig(t *testing.T, users ...presence.PublicID) *accountsRig {
 	r.Accounts = &Accounts{Store: r.store, Names: NewNames(r.store), Tell: r.tell, TellRooms: func(actors.Message) {}, Now: func() time.Time { return time.UnixMilli(1_700_000_000_000) }}
 	r.Inspect = func(context.Context, presence.UserID, bool) (s user.Snapshot, here bool, err error) { return }
 	for _, user := range users {
-		created, err := r.PutUser(t.Context(), user, model.CardChange{})
+		created, err := r.PutUser(t.Context(), user, ports.UserChange{})
 		require.NoError(t, err)
 		require.True(t, created)
 		u, err := db.User(t.Context(), user)

@@ -80,7 +80,7 @@ func TestAccounts_DevicesKnowWhatIsSo(t *testing.T) {
 		{"accept", func() error { return r.friend("bob", ports.OpAccept, "alice") }},
 		{"hide from one", func() error { return r.Share(ctx, r.ids["alice"], "bob", presence.None, 1_800_000_000_000, nil) }},
 		{"take a name", func() error { return r.SetCard(ctx, r.ids["alice"], named("Alice")) }},
-		{"get another", func() error { _, err := r.PutUser(ctx, "alice", named("Alicia")); return err }},
+		{"get another", func() error { _, err := r.PutUser(ctx, "alice", ports.UserChange{Card: named("Alicia")}); return err }},
 		{"ghost", func() error { return r.Share(ctx, r.ids["alice"], "", presence.None, 0, nil) }},
 		{"operator makes friends", func() error { return r.SetFriends(ctx, "eve", "alice", true) }},
 		{"operator ends it", func() error { return r.SetFriends(ctx, "alice", "eve", false) }},

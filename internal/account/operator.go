@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
@@ -11,20 +12,39 @@ import (
 )
 
 // PutUser implements ports.Operator.
-func (a *Accounts) PutUser(ctx context.Context, user presence.PublicID, change model.CardChange) (bool, error) {
+func (a *Accounts) PutUser(ctx context.Context, user presence.PublicID, change ports.UserChange) (bool, error) {
 	u, created, err := a.ensure(ctx, user)
-	if created { // the id may have been erased in this second
+	if err == nil && change.Share != nil {
+		err = a.restrict(ctx, u.ID, change.Share)
+	}
+	if err == nil && created { // the id may have been erased in this second
 		err = a.await(ctx, u.Access.NotBefore)
 	}
 	switch {
 	case err != nil:
 		return created, GatewayError(err)
-	case change != (model.CardChange{}):
-		return created, a.SetCard(ctx, u.ID, change)
+	case change.Card != (model.CardChange{}):
+		return created, a.SetCard(ctx, u.ID, change.Card)
 	case created:
 		return true, nil
 	}
 	return false, a.confirm(ctx, u.ID, func() (store.User, error) { return a.Store.User(ctx, user) })
+}
+
+// restrict sets how a user shares with everyone, unless that would reveal more.
+func (a *Accounts) restrict(ctx context.Context, user presence.UserID, share *ports.ShareChoice) error {
+	defer a.ordered(user, 0)()
+	ctx, cancel := writing(a.dated(ctx))
+	defer cancel()
+	_ = a.note(ctx, a.millis(), user, share.Mode) // as in setShare
+	u, err := a.Store.RestrictAll(ctx, user, share.Mode, share.Until, share.Then)
+	switch {
+	case errors.Is(err, fence.ErrReveals):
+		return ports.ErrRevealsMore
+	case err != nil:
+		return err
+	}
+	return a.publish(ctx, sharedWithAll(&u))
 }
 
 // GetUser reads a user.

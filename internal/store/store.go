@@ -83,6 +83,9 @@ type Users interface {
 	UserByID(ctx context.Context, id presence.UserID) (User, error)
 	// SetAll sets how the user shares with everyone, and returns the user after it.
 	SetAll(ctx context.Context, id presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (User, error)
+	// RestrictAll is SetAll for the operator. It gives fence.ErrReveals, and changes nothing, if the
+	// share would at any time reveal more than the stored one.
+	RestrictAll(ctx context.Context, id presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (User, error)
 	// SetCard changes how the user is shown.
 	SetCard(ctx context.Context, id presence.UserID, change model.CardChange) (Shown, error)
 	// Cards returns those of users who have a name or a colour, in any order.

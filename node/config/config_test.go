@@ -150,15 +150,15 @@ func TestG1_ASettingThatWasNotReadIsNotReportedAsMissing(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "kith.yaml")
 	for text, want := range map[string]string{
-		"auth:\n\ths256_secret: " + secret:             "line 2 is indented with a tab",
+		"auth:\n\ths256_secret: " + secret:               "line 2 is indented with a tab",
 		"log: {}\n---\nauth:\n  hs256_secret: " + secret: "a second YAML document",
-		"auth:\n  hs256_secert: " + secret:             "did you mean auth.hs256_secret?",
-		"auth:\n  secret: " + secret:                   "unknown key",
-		"auht:\n  hs256_secret: " + secret:             "did you mean auth.hs256_secret?",
-		"auth:\nhs256_secret: " + secret:               "unknown key",
-		"node:\n  auth:\n    hs256_secret: " + secret:   "unknown key",
-		"auth:\n  - hs256_secret: " + secret:           "not a section",
-		"auth:\n  hs256_secret:" + secret:              "not a section",
+		"auth:\n  hs256_secert: " + secret:               "did you mean auth.hs256_secret?",
+		"auth:\n  secret: " + secret:                     "unknown key",
+		"auht:\n  hs256_secret: " + secret:               "did you mean auth.hs256_secret?",
+		"auth:\nhs256_secret: " + secret:                 "unknown key",
+		"node:\n  auth:\n    hs256_secret: " + secret:    "unknown key",
+		"auth:\n  - hs256_secret: " + secret:             "not a section",
+		"auth:\n  hs256_secret:" + secret:                "not a section",
 	} {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		only(Sources{File: file}, want)

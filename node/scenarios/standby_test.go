@@ -12,7 +12,6 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
@@ -40,7 +39,7 @@ func TestRepeatedCallsWaitForTheStandby(t *testing.T) {
 
 	a := &account.Accounts{Store: db, Now: time.Now, Tell: func(actors.Address, actors.Message) {}, TellRooms: func(actors.Message) {}}
 	put := func() error {
-		_, err := a.PutUser(ctx, "ann", model.CardChange{})
+		_, err := a.PutUser(ctx, "ann", ports.UserChange{})
 		return err
 	}
 	erase := func() error { return a.EraseUser(ctx, "bob") }

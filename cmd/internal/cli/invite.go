@@ -78,7 +78,7 @@ func (cmd *inviteCommand) inviteOne(c *console, target *userTarget) error {
 		_, err := fmt.Fprintf(c.named(c.out), "Cancelled the unused invites of %s. To see the browsers that are signed in: kith device list %[1]s\n", cmd.User)
 		return err
 	}
-	asked := httpapi.NewSignInBody{CardChangeBody: httpapi.CardChangeBody{Name: cmd.Name}, Pools: cmd.pools()}
+	asked := httpapi.NewSignInBody{Name: cmd.Name, Pools: cmd.pools()}
 	for _, friend := range cmd.Friends {
 		asked.Friends = append(asked.Friends, strings.TrimSpace(friend))
 	}

@@ -165,7 +165,7 @@ func (n *fakeNode) Erase(ctx context.Context, user presence.UserID) error {
 	return n.EraseUser(ctx, name)
 }
 
-func (n *fakeNode) PutUser(_ context.Context, user presence.PublicID, change model.CardChange) (bool, error) {
+func (n *fakeNode) PutUser(_ context.Context, user presence.PublicID, change ports.UserChange) (bool, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.failure != nil {
@@ -173,7 +173,7 @@ func (n *fakeNode) PutUser(_ context.Context, user presence.PublicID, change mod
 	}
 	created := n.ids[user] == 0
 	n.id(user)
-	n.me.Card = change.On(n.me.Card)
+	n.me.Card = change.Card.On(n.me.Card)
 	return created, nil
 }
 

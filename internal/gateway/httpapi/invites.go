@@ -20,7 +20,7 @@ import (
 
 // NewSignInBody asks for an invite.
 type NewSignInBody struct {
-	CardChangeBody
+	UserChangeBody
 	Friends []string  `json:"friends,omitempty" maxItems:"100" doc:"Become the user's friends at once, and are created unless they were erased. The user's own id is skipped"`
 	Pools   *[]string `json:"pools,omitempty" maxItems:"20" doc:"Replaces the pools of strangers that the user's browsers may join; absent = they stay"`
 	Bulk    bool      `json:"bulk,omitempty" doc:"Set this when you invite everybody on a list, which may be repeated. The user's unused links then stay valid, and an erased user gets 410 instead of being created again"`
@@ -63,7 +63,7 @@ func (p *publicAPI) inviteUser(ctx context.Context, in *inviteUserInput) (*struc
 		return nil, err
 	}
 	asked := cmp.Or(in.Body, &NewSignInBody{})
-	card, err := asked.change()
+	change, err := asked.change(p.millis())
 	if err != nil {
 		return nil, err
 	}
@@ -79,11 +79,11 @@ func (p *publicAPI) inviteUser(ctx context.Context, in *inviteUserInput) (*struc
 	link := SignInLinkBody{User: user, Similar: map[presence.PublicID]presence.PublicID{}}
 	if asked.Bulk {
 		ctx = ending.SkipErased(ctx)
-		if link.Renamed, err = p.renames(ctx, user, card); err != nil {
+		if link.Renamed, err = p.renames(ctx, user, change.Card); err != nil {
 			return nil, p.fail(err)
 		}
 	}
-	if problem := p.enroll(in.context(ctx), &link, card, friends); problem != nil {
+	if problem := p.enroll(in.context(ctx), &link, change, friends); problem != nil {
 		return nil, problem
 	}
 	if asked.Pools != nil {
@@ -132,25 +132,25 @@ func (p *publicAPI) checkPools(pools *[]string) *edge.Problem {
 }
 
 // enroll creates the users and friendships of an invite. It can be repeated after a failure.
-func (p *publicAPI) enroll(ctx context.Context, link *SignInLinkBody, card model.CardChange, friends []presence.PublicID) *edge.Problem {
-	put := func(ctx context.Context, user presence.PublicID, card model.CardChange) error {
+func (p *publicAPI) enroll(ctx context.Context, link *SignInLinkBody, change ports.UserChange, friends []presence.PublicID) *edge.Problem {
+	put := func(ctx context.Context, user presence.PublicID, change ports.UserChange) error {
 		if err := p.noteSimilar(ctx, link, user); err != nil {
 			return err
 		}
-		created, err := p.ports.Operator.PutUser(ctx, user, card)
+		created, err := p.ports.Operator.PutUser(ctx, user, change)
 		if created {
 			link.Created = append(link.Created, user)
 		}
 		return err
 	}
-	switch err := put(ctx, link.User, card); {
+	switch err := put(ctx, link.User, change); {
 	case errors.Is(err, ports.ErrErased):
 		return edge.NewProblem(http.StatusGone, wire.NotFound, "this user was erased; to create the id again, repeat the call without bulk")
 	case err != nil:
 		return p.fail(err)
 	}
 	for _, friend := range friends {
-		err := put(ending.SkipErased(ctx), friend, model.CardChange{})
+		err := put(ending.SkipErased(ctx), friend, ports.UserChange{})
 		if err == nil && friend != link.User {
 			err = p.ports.Operator.SetFriends(ctx, link.User, friend, true)
 		}

@@ -35,6 +35,8 @@ type MeBody struct {
 type MeChangeBody struct {
 	CardChangeBody
 	ShareArrivals *bool `json:"share_arrivals,omitempty" doc:"Whether friends with an exact share see my arrivals and departures from now on; false at first"`
+
+	Share *ShareBody `json:"share,omitempty" hidden:"true"` // see checkOwnShare
 }
 
 // MyFriendBody is a friend as a user may know them.
@@ -89,6 +91,9 @@ var renames = edge.Quota{PerS: 1. / 6, Burst: 10}
 func (p *publicAPI) changeMe(ctx context.Context, in *struct{ Body MeChangeBody }) (*struct{}, error) {
 	change, err := in.Body.change()
 	if err != nil {
+		return nil, err
+	}
+	if err := p.checkOwnShare(ctx, in.Body.Share); err != nil {
 		return nil, err
 	}
 	if on := in.Body.ShareArrivals; on != nil { // first, because the limit on renames must not delay turning it off

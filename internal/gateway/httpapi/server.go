@@ -188,7 +188,7 @@ func newPublicAPI(cfg HTTPConfig, ports HTTPPorts, auth *edge.Auth, log *slog.Lo
 func (p *publicAPI) register(mux *http.ServeMux) {
 	p.api = humago.New(mux, openAPIConfig())
 	p.api.UseMiddleware(wrapBody, p.strictDeletes)
-	p.api.OpenAPI().OnAddOperation = append(p.api.OpenAPI().OnAddOperation, p.requireWholeBody)
+	p.api.OpenAPI().OnAddOperation = append(p.api.OpenAPI().OnAddOperation, p.refuseUnapplied, p.requireWholeBody)
 	p.registerHealth()
 	p.registerFixes()
 	p.registerOwn()

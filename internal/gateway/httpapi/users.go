@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/wire"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -28,6 +30,48 @@ func shareBody(s model.Share) ShareBody {
 		b.Then = s.Then.String()
 	}
 	return b
+}
+
+// choice reads a share that the schema has accepted.
+func (b *ShareBody) choice(now presence.Millis) (*ports.ShareChoice, error) {
+	if b.Until != 0 && b.Until <= now {
+		return nil, edge.WireProblem(wire.NewError(wire.BadTime, "share.until", "share.until is in the past; send Unix milliseconds."))
+	}
+	c := &ports.ShareChoice{Until: b.Until}
+	for _, mode := range [...]presence.Mode{presence.Exact, presence.Area, presence.None} {
+		if b.Mode == mode.String() {
+			c.Mode = mode
+		}
+		if b.Then == mode.String() {
+			c.Then = &mode
+		}
+	}
+	return c, nil
+}
+
+// restricts reports whether b is anything but a lasting exact share, which is the default.
+func (b *ShareBody) restricts() bool {
+	return b != nil && (b.Mode != presence.Exact.String() || b.Until != 0)
+}
+
+// UserChangeBody is what the operator sets of a user.
+type UserChangeBody struct {
+	CardChangeBody
+	Share *ShareBody `json:"share,omitempty" doc:"How the user shares with everyone; exact for a new user if absent. One that would reveal more than the current one gets 409"`
+}
+
+func (b *UserChangeBody) change(now presence.Millis) (c ports.UserChange, err error) {
+	c.Card, err = b.CardChangeBody.change()
+	if err == nil && b.Share != nil {
+		c.Share, err = b.Share.choice(now)
+	}
+	return c, err
+}
+
+// UserPutBody creates or changes a user.
+type UserPutBody struct {
+	UserChangeBody
+	Suspended bool `json:"suspended,omitempty" doc:"true suspends the user; false lifts no suspension"`
 }
 
 // UserBody is a user as the operator sees it.
@@ -71,7 +115,7 @@ type presenceInput struct {
 }
 
 func (p *publicAPI) registerUsers() {
-	op := p.operatorCall("put-user", http.MethodPut, "/v1/users/{user}", "Create a user, or update the name and colour")
+	op := p.operatorCall("put-user", http.MethodPut, "/v1/users/{user}", "Create a user, or update the name, colour and share")
 	op.Responses = putResponses[PutBody](p, "The user already existed", "The user was created")
 	huma.Register(p.api, withBody(op, cardBytes), p.putUser)
 	huma.Register(p.api, p.operatorCall("get-user", http.MethodGet, "/v1/users/{user}", "Read a user"), p.getUser)
@@ -113,7 +157,7 @@ func (p *publicAPI) existingUser(ctx context.Context, field, s string) (presence
 
 type putInput struct {
 	UserPath
-	Body *CardChangeBody
+	Body *UserPutBody
 }
 
 func (p *publicAPI) putUser(ctx context.Context, in *putInput) (*putOutput[PutBody], error) {
@@ -121,13 +165,18 @@ func (p *publicAPI) putUser(ctx context.Context, in *putInput) (*putOutput[PutBo
 	if err != nil {
 		return nil, err
 	}
-	var change model.CardChange
-	if in.Body != nil {
-		if change, err = in.Body.change(); err != nil {
-			return nil, err
-		}
+	body := cmp.Or(in.Body, &UserPutBody{})
+	change, err := body.change(p.millis())
+	if err != nil {
+		return nil, err
+	}
+	if body.Suspended && p.ports.Administration == nil {
+		return nil, edge.BadField("suspended", "this server cannot suspend users; omit suspended")
 	}
 	created, err := p.ports.Operator.PutUser(ctx, user, change)
+	if err == nil && body.Suspended {
+		err = p.ports.Administration.SetSuspended(ctx, user, true)
+	}
 	if err != nil {
 		return nil, p.fail(err)
 	}

@@ -18,6 +18,7 @@ var (
 	ErrTooMany     = errors.New("too many")
 	ErrUnavailable = errors.New("unavailable")
 	ErrForbidden   = errors.New("forbidden")
+	ErrRevealsMore = errors.New("the share would reveal more")
 	ErrSelf        = errors.New("the two users are the same")
 	ErrBadCursor   = errors.New("invalid cursor")
 )
@@ -130,10 +131,24 @@ type FriendInfo struct {
 	Share model.Share // how the listed user's friend is shared with by the user asked about
 }
 
+// UserChange is what the operator sets of a user. The zero value changes nothing.
+type UserChange struct {
+	Card  model.CardChange
+	Share *ShareChoice // with everyone
+}
+
+// ShareChoice has the arguments of model.NewShare.
+type ShareChoice struct {
+	Mode  presence.Mode
+	Until presence.Millis
+	Then  *presence.Mode
+}
+
 // Operator is what an API key may do.
 type Operator interface {
-	// PutUser creates the user if there is none, and changes how the user is shown.
-	PutUser(ctx context.Context, user presence.PublicID, change model.CardChange) (created bool, err error)
+	// PutUser creates the user if there is none, and applies the change. It gives ErrRevealsMore,
+	// and changes nothing, for a share that would reveal more than the user's own.
+	PutUser(ctx context.Context, user presence.PublicID, change UserChange) (created bool, err error)
 	GetUser(ctx context.Context, user presence.PublicID) (UserInfo, error)
 	EraseUser(ctx context.Context, user presence.PublicID) error
 	// SetFriends makes or ends a friendship, both ways. ErrConflict: none is made

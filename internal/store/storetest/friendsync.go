@@ -24,7 +24,7 @@ func RunFriendSync(t *testing.T, db store.Database) {
 		"Replace": testReplaceFriends, "Skips": testReplaceFriendsSkips, "FullList": testReplaceFullFriendList,
 		"AnSOSAfterAGap": testSOSAfterAGap, "S7_AHideInAGap": testHideInAGap, "S7_AShareInAGapOnlyRestricts": testAShareInAGapOnlyRestricts,
 		"S7_AShareInAGapKeepsTheEndOfAHide": testAShareInAGapKeepsTheEndOfAHide,
-		"S10_RemovalsOfUsersLast": testRemovalsOfUsersLast, "S11_ErasedIDs": testErasedIDs,
+		"S10_RemovalsOfUsersLast":           testRemovalsOfUsersLast, "S11_ErasedIDs": testErasedIDs,
 		"Events": testFriendshipEvents, "ConcurrentEvents": testConcurrentFriendshipEvents, "ChooseForAll": testChooseForAll,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, s.aged(t), db) })

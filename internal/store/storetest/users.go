@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
@@ -19,6 +20,7 @@ var userTests = []test{
 	{"EnsureTakesAwkwardNames", testNames},
 	{"EnsureAtTheSameTimeCreatesOne", testEnsureTogether},
 	{"S3_SetAllRaisesAllRev", testSetAll},
+	{"RestrictAllRevealsNoMore", testRestrictAll},
 	{"UnknownUsersAreNotFound", testUnknown},
 	{"Cards", testCards},
 	{"WhoSeesTheName", testViewers},
@@ -136,4 +138,40 @@ func testUnknown(t *testing.T, s *fixture) {
 			require.ErrorIs(t, err, store.ErrSelf)
 		}
 	}
+}
+
+func testRestrictAll(t *testing.T, s *fixture) {
+	const exact, area, none = presence.Exact, presence.Area, presence.None
+	ctx, u := t.Context(), s.user(t)
+	var stored model.Share
+	for i, step := range []struct {
+		share   model.Share
+		refused bool
+	}{
+		{model.Share{}, false},
+		{model.Share{Mode: none, Until: now, Then: exact}, false},
+		{model.Share{Mode: none, Until: now - 1, Then: exact}, true},
+		{model.Share{Mode: area}, true},
+		{model.Share{Mode: none, Until: now, Then: area}, false},
+		{model.Share{Mode: none, Until: now + 1, Then: exact}, true},
+		{model.Share{Mode: none, Then: area}, false},
+		{model.Share{Mode: none, Then: area}, false},
+		{model.Share{}, true},
+	} {
+		_, err := s.RestrictAll(ctx, u.ID, step.share.Mode, step.share.Until, &step.share.Then)
+		if step.refused {
+			require.ErrorIs(t, err, fence.ErrReveals, i)
+		} else {
+			require.NoError(t, err, i)
+			stored = step.share
+		}
+		u, err = s.UserByID(ctx, u.ID)
+		require.NoError(t, err)
+		require.Equal(t, stored, u.All, i)
+	}
+	u, err := s.RestrictAll(ctx, u.ID, none, 0, new(exact))
+	require.NoError(t, err)
+	require.Equal(t, stored, u.All, "the end of the hide still leads to an area")
+	_, err = s.RestrictAll(ctx, u.ID+1, none, 0, nil)
+	require.ErrorIs(t, err, store.ErrNotFound)
 }
