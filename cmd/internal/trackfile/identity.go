@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/model"
+	"github.com/kith-nearby/kith/internal/wire"
 )
 
 // Device is the device of points that name none.
@@ -37,15 +38,31 @@ func deviceFor(name model.DeviceID) model.DeviceID {
 	return model.DeviceID(plain)
 }
 
-// seqFor tells apart points of the same time, which Google's files have because they round
-// times to minutes. It has only 16 bits, because a seq appears in cursors and must not
-// reveal a position.
+// The seq of a point that has none is a hash of its position, below its rank among the points of
+// the same device and time. Google's files have such points, because they round times to minutes.
+const (
+	// The hash is short, because a seq appears in cursors and must not reveal a position.
+	hashBits = 16
+	hashMask = 1<<hashBits - 1
+	maxRank  = wire.MaxSeq >> hashBits
+)
+
+// seqFor returns the seq of rank 0. Up to release 0.12, all points had that rank.
 func seqFor(at geo.Point) uint64 {
 	var b [8]byte
 	binary.BigEndian.PutUint32(b[:], uint32(at.Lat))
 	binary.BigEndian.PutUint32(b[4:], uint32(at.Lng))
-	return xxhash.Sum64(b[:]) & 0xffff
+	return xxhash.Sum64(b[:]) & hashMask
 }
+
+// Rank returns the place of a fix among the imported ones of its device and time. ok is false if its
+// seq is a device's own.
+func Rank(f *model.Fix) (rank uint64, ok bool) {
+	return f.Seq >> hashBits, f.Seq&hashMask == seqFor(f.At)
+}
+
+// SetRank changes the seq of a fix that has a Rank. History is sorted by seq within one time.
+func SetRank(f *model.Fix, rank uint64) { f.Seq = min(rank, maxRank)<<hashBits | f.Seq&hashMask }
 
 // Repeats reports whether r is a copy of a stored fix: it was imported before, or the file is
 // an export of that fix. GPX exports have no seq, and spreadsheets alter device names.
@@ -58,7 +75,8 @@ func (r *Row) Repeats(device model.DeviceID, stored *model.Fix) bool {
 		return true
 	}
 	imported := deviceFor(device)
-	if samePlace && r.Fix.Seq == seqFor(r.Fix.At) { // the point has a device but no seq
+	_, ranked := Rank(&r.Fix)
+	if samePlace && ranked { // the point has a device but no seq of its own
 		return r.Device == imported || device != imported || device == Device
 	}
 	return sameSeq && (r.Device == imported || samePlace && device != imported)
