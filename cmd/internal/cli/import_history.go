@@ -14,7 +14,7 @@ import (
 
 type importHistoryCommand struct {
 	User   string `arg:"" placeholder:"USER" help:"The user whose history this is; created if missing."`
-	File   string `arg:"" placeholder:"FILE" help:"GPX, KML, KMZ, TCX, FIT, GeoJSON, CSV, or an export of Google, OwnTracks or Overland; or a folder or ZIP archive of such files, such as Strava's export. Files may be compressed with gzip. - reads standard input."`
+	File   string `arg:"" placeholder:"FILE" help:"GPX, KML, KMZ, TCX, FIT, GeoJSON, CSV, or an export of Google, OwnTracks, Overland or Traccar; or a folder or ZIP archive of such files, such as Strava's export. Files may be compressed with gzip. - reads standard input."`
 	Device string `placeholder:"NAME" help:"Store positions that name no device under import:NAME, so that they can be deleted separately."`
 	trackFlags
 	source

@@ -12,8 +12,8 @@ import (
 type trackFlags struct {
 	TZ       string   `name:"tz" placeholder:"ZONE" help:"Time zone of times without an offset, such as Europe/Berlin; UTC by default. A zone in the file takes precedence."`
 	Only     string   `placeholder:"NAME" help:"Read only the positions of this person, track or device, as the file names them. track:2 is the second track."`
-	Columns  []string `placeholder:"FIELD=NAME" help:"Read columns or JSON properties with other names, such as lat=y,lng=x,time=when. The fields are time, date, lat, lng, user, device, accuracy, altitude, speed, heading, battery, mock, outlier and valid; a unit may follow, as in speed_kmh."`
-	Ignore   []string `placeholder:"COLUMN" help:"Columns or JSON properties not to read. track merges tracks that are in different places at the same time."`
+	Columns  []string `placeholder:"FIELD=NAME" help:"Read columns, JSON properties or XML elements with other names, such as lat=y,lng=x,time=when. The fields are time, date, lat, lng, user, device, accuracy, altitude, speed, heading, battery, mock, outlier and valid; a unit may follow, as in speed_kmh."`
+	Ignore   []string `placeholder:"COLUMN" help:"Columns, JSON properties or XML elements not to read. track merges tracks that are in different places at the same time."`
 	Outliers bool     `help:"Include positions that the file marks as outliers, or as recorded without a valid GPS fix."`
 	tableFlags
 }

@@ -54,10 +54,10 @@ func (r Row) Values() []string {
 }
 
 // Shorter reports whether r ends before the last column that header names.
-func (r Row) Shorter(header Row) bool { return len(r.Fields) < header.width() }
+func (r Row) Shorter(header Row) bool { return len(r.Fields) < header.Width() }
 
-// width is the number of fields without the empty ones at the end.
-func (r Row) width() int {
+// Width is the number of fields without the empty ones at the end.
+func (r Row) Width() int {
 	n := len(r.Fields)
 	for n > 0 && r.Fields[n-1] == "" {
 		n--
@@ -74,6 +74,9 @@ type Reader struct {
 	Header int
 	// Comments counts the comments that Rows has skipped.
 	Comments int
+	// Unquoted says that the file's writer may not quote values. Rows then splits a line with a
+	// misplaced quote at each separator.
+	Unquoted bool
 
 	opt   Options
 	lines *lines
@@ -170,7 +173,7 @@ func (r *Reader) detectSeparator() rune {
 		rows := r.split(separator, headerLines)
 		score, widths := 0, map[int]int{}
 		for _, row := range rows {
-			if n := len(row.Fields); row.width() > 1 {
+			if n := len(row.Fields); row.Width() > 1 {
 				widths[n]++
 				score = max(score, widths[n])
 			}
@@ -208,7 +211,7 @@ func (r *Reader) split(separator rune, most int) (rows []Row) {
 		in := newCSV(strings.NewReader(strings.TrimRight(line, " ")), separator)
 		in.LazyQuotes = true
 		fields, _ := in.Read() // with lazy quotes only an empty line fails
-		if row := newRow(r.opt.Skip+1+i, fields); row.width() > 0 && !r.ignored(line) {
+		if row := newRow(r.opt.Skip+1+i, fields); row.Width() > 0 && !r.ignored(line) {
 			rows = append(rows, row)
 		}
 	}
@@ -262,7 +265,7 @@ func (r *Reader) Rows(from int) iter.Seq2[Row, error] {
 			case err == io.EOF:
 				return
 			case errors.Is(err, csv.ErrQuote), errors.Is(err, csv.ErrBareQuote), errors.Is(err, errLongRow):
-				if !yield(Row{}, fmt.Errorf("line %d %w", source.start, ErrQuote)) {
+				if !yield(source.misquoted()) {
 					return
 				}
 				source.rewind()
@@ -271,7 +274,7 @@ func (r *Reader) Rows(from int) iter.Seq2[Row, error] {
 				yield(Row{}, err)
 				return
 			default:
-				if row := newRow(source.start, fields); row.width() > 0 && !yield(row, nil) {
+				if row := newRow(source.start, fields); row.Width() > 0 && !yield(row, nil) {
 					return
 				}
 			}
@@ -284,9 +287,9 @@ func (r *Reader) Rows(from int) iter.Seq2[Row, error] {
 func (r *Reader) Fits(header, row Row) error {
 	switch n := len(row.Fields); {
 	case row.Shorter(header):
-		return fmt.Errorf("line %d has %d columns, but the header has %d; complete or remove the row", row.Line, n, header.width())
-	case n != len(header.Fields) && row.width() > header.width(), n > len(header.Fields)+1 && r.opt.Separator == ',':
-		return fmt.Errorf("line %d has %d columns, but the header has %d; put quotes around values that contain %q", row.Line, n, header.width(), r.opt.Separator)
+		return fmt.Errorf("line %d has %d columns, but the header has %d; complete or remove the row", row.Line, n, header.Width())
+	case n != len(header.Fields) && row.Width() > header.Width(), n > len(header.Fields)+1 && r.opt.Separator == ',':
+		return fmt.Errorf("line %d has %d columns, but the header has %d; put quotes around values that contain %q", row.Line, n, header.Width(), r.opt.Separator)
 	}
 	return nil
 }
@@ -302,6 +305,14 @@ type feed struct {
 }
 
 var errLongRow = errors.New("a quote is not closed within MaxRow")
+
+// misquoted returns what becomes of the current row if its quotes are invalid.
+func (f *feed) misquoted() (Row, error) {
+	if !f.table.Unquoted {
+		return Row{}, fmt.Errorf("line %d %w", f.start, ErrQuote)
+	}
+	return newRow(f.start, strings.Split(f.taken[0], string(f.table.opt.Separator))), nil
+}
 
 // rewind returns to the second line of the current row, which an unclosed quote has swallowed.
 func (f *feed) rewind() {

@@ -52,6 +52,8 @@ const (
 	knots     = 1852.0 / 3600
 	percent   = 0.01
 	e7        = 1e-7
+	micro     = 1e-6
+	nano      = 1e-9
 )
 
 var (
@@ -62,7 +64,10 @@ var (
 		"metrespersecond": 1, "kilometersperhour": kmPerHour, "kilometresperhour": kmPerHour, "kmperhour": kmPerHour,
 		"milesperhour": 1609.344 / 3600, "feetpersecond": feet,
 	}
-	timeUnits = units{"s": 1, "sec": 1, "seconds": 1, "ms": 0, "millis": 0, "unix": 0, "epoch": 0, "iso": 0, "iso8601": 0}
+	timeUnits = units{
+		"s": 1, "sec": 1, "seconds": 1, "ms": 0, "millis": 0, "milliseconds": 0, "unix": 0, "epoch": 0, "iso": 0, "iso8601": 0,
+		"us": micro, "μs": micro, "micros": micro, "microseconds": micro, "ns": nano, "nanos": nano, "nanoseconds": nano,
+	}
 )
 
 // spellings are the names of CSV columns and JSON properties, as table.Name returns them, in
@@ -76,7 +81,7 @@ var spellings = [fields]struct {
 	fLng:      {[]string{"lng", "lon long longitude", "gpslon gpslongitude locationlong doublelongitude"}, units{"deg": 1, "degrees": 1, "e": 1, "dege": 1, "ew": 1, "e7": e7}},
 	fTS:       {[]string{"tunix:s", "ts tst timestampms unixtime epoch"}, timeUnits},
 	fStamp:    {[]string{"timestamp datetime"}, timeUnits},
-	fTime:     {[]string{"time", "recordedat trackedat isotst", "t", "lastupdated", "lastchanged"}, timeUnits},
+	fTime:     {[]string{"time", "recordedat trackedat isotst", "gpsdatetime", "t", "lastupdated", "lastchanged"}, timeUnits},
 	fDate:     {[]string{"date"}, nil},
 	fZone:     {[]string{"utcoffset tzoffset timezoneoffset", "timezone tz"}, nil},
 	fSent:     {[]string{"sent"}, nil},
@@ -108,6 +113,8 @@ type column struct {
 	order  string         // of the parts of a date, such as "dmy"
 	hhmm   bool           // a time of day may have no seconds
 	warned bool           // a note about its values has been made
+
+	zeroIsUnknown bool
 }
 
 // byName has a column for every name with every unit.

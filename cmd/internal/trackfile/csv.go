@@ -48,6 +48,7 @@ type csvReader struct {
 	header  table.Row
 	below   []table.Row // a sample of the data
 	units   int         // the line of a row of units; 0 = none
+	address int         // the column whose commas are not quoted; -1 = none
 	columns *layout
 }
 
@@ -109,6 +110,9 @@ func (c *csvReader) take(row table.Row) error {
 		return nil
 	}
 	c.line = row.Line
+	if c.address >= 0 {
+		row = c.alignTraccar(row)
+	}
 	p, short := c.columns.point(row), row.Shorter(c.header)
 	switch err := c.in.Fits(c.header, row); {
 	case err != nil && !(short && c.Replay):
@@ -151,6 +155,10 @@ func (c *csvReader) interpretHeader() error {
 	if l.has(fSpeed) && l.of[fSpeed].factor == 0 && slices.ContainsFunc(c.header.Fields, func(title string) bool { return table.Name(title) == "trackpointtype" }) {
 		l.of[fSpeed].factor = kmPerHour
 		c.note("reading the columns of OpenTracks: speeds in km/h")
+	}
+	c.address = -1
+	if c.recognizeTraccar(l, c.header.Fields) {
+		c.address, c.in.Unquoted = traccarAddress(l, c.header.Fields), true
 	}
 	if err := c.checkRequired(); err != nil {
 		return err

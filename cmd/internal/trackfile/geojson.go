@@ -3,15 +3,16 @@ package trackfile
 import (
 	"bytes"
 	"encoding/json/jsontext"
-	"encoding/json/v2"
 	"errors"
 	"iter"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kith-nearby/kith/cmd/internal/table"
 	"github.com/kith-nearby/kith/internal/gateway/apps"
+	"github.com/kith-nearby/kith/internal/wire"
 )
 
 // feature is a GeoJSON feature (RFC 7946), which has no standard place for times.
@@ -80,6 +81,7 @@ func (r *reader) pointOf(m properties) (*layout, point) {
 			r.note("%v", err)
 			l.drop(fDate)
 		}
+		r.recognizeTraccar(l, names)
 		r.explain(l, names)
 		if len(r.layouts) == maxLayouts {
 			clear(r.layouts)
@@ -106,12 +108,49 @@ func (f *feature) addPoint(r *reader) error {
 	l, p := r.pointOf(f.Properties)
 	var at point
 	for axis, value := range leaves(f.Geometry.Coordinates) {
-		at.setAxis(axis, value)
+		r.setCoordinate(&at, axis, value)
 	}
+	r.takeTime(&p, at)
 	return r.addAt(l, p, at)
 }
 
-// setAxis sets an element of a GeoJSON position.
+const furtherCoordinates = "coordinates after the altitude"
+
+// setCoordinate is setAxis for GeoJSON, where many programs add a time after the altitude, or in
+// its place. Others add a distance or a heart rate.
+func (r *reader) setCoordinate(p *point, axis int, value string) {
+	const altitudeAxis = 2
+	switch {
+	case axis >= altitudeAxis && p[fTime] == "" && resemblesTime(value):
+		p[fTime] = value
+	case axis <= altitudeAxis:
+		p.setAxis(axis, value)
+	case value != "":
+		r.Ignored.add(furtherCoordinates)
+	}
+}
+
+// resemblesTime reports whether a coordinate has a time of day, or is too large for anything but a Unix time.
+func resemblesTime(value string) bool {
+	n, err := strconv.ParseFloat(value, 64)
+	if err != nil {
+		return strings.Contains(value, ":")
+	}
+	return n >= float64(wire.MinTime/1000)
+}
+
+// takeTime gives p the time among the coordinates of a geometry, unless the properties have one.
+func (r *reader) takeTime(p *point, geometry point) {
+	switch {
+	case geometry[fTime] == "":
+	case table.Missing(p[fTS]) && table.Missing(p[fStamp]) && table.Missing(p[fTime]):
+		p[fTime] = geometry[fTime]
+	default:
+		r.Ignored.add(furtherCoordinates)
+	}
+}
+
+// setAxis sets an element of a position of GeoJSON or KML.
 func (p *point) setAxis(axis int, value string) {
 	if order := [...]int{fLng, fLat, fAltitude}; axis < len(order) {
 		p[order[axis]] = value
@@ -124,9 +163,10 @@ var errTimes = errors.New("the line or track has different numbers of positions 
 func (f *feature) addLine(r *reader) error {
 	r.track = &track{name: textOf(f.Properties["name"]), verdict: verdict{virtual: virtualType(textOf(f.Properties["type"]))}}
 	defer r.endTrack(r.track)
-	times, j := f.times(), f.span()
-	for at := range positions(f.Geometry.Coordinates) {
+	times, j, timed := f.times(), f.span(), false
+	for at := range r.positions(f.Geometry.Coordinates) {
 		j.addVertex(at)
+		timed = timed || at[fTime] != ""
 	}
 	if times != nil && countLeaves(times) != j.vertices {
 		r.reject(max(j.vertices, 1), errTimes)
@@ -138,7 +178,8 @@ func (f *feature) addLine(r *reader) error {
 		l = new(*l)
 		l.of[fDevice].title = named.of[fDevice].title
 	}
-	if len(arrays) == 0 && j.begin != "" && j.end != "" {
+	hasSpan := j.begin != "" && j.end != ""
+	if hasSpan && len(arrays) == 0 && !timed {
 		j.first[fUser], j.first[fDevice], j.last[fUser], j.last[fDevice] = shared[fUser], shared[fDevice], shared[fUser], shared[fDevice]
 		return r.addEnds(l, j)
 	}
@@ -148,13 +189,14 @@ func (f *feature) addLine(r *reader) error {
 		next[field], stop = iter.Pull2(leaves(array))
 		defer stop()
 	}
-	for at := range positions(f.Geometry.Coordinates) {
+	for at := range r.positions(f.Geometry.Coordinates) {
 		p := point{fUser: shared[fUser], fDevice: shared[fDevice]}
 		for field, value := range next {
 			if value != nil {
 				_, p[field], _ = value()
 			}
 		}
+		r.takeTime(&p, at)
 		p.moveTo(l, at)
 		if err := r.addIn(l, p); err != nil {
 			return err
@@ -205,7 +247,7 @@ func (f *feature) arrays(r *reader, named *layout, times jsontext.Value, points 
 }
 
 // positions iterates over the positions in nested arrays.
-func positions(coordinates jsontext.Value) iter.Seq[point] {
+func (r *reader) positions(coordinates jsontext.Value) iter.Seq[point] {
 	return func(yield func(point) bool) {
 		var p point
 		open := false
@@ -216,7 +258,7 @@ func positions(coordinates jsontext.Value) iter.Seq[point] {
 				}
 				p, open = point{}, true
 			}
-			p.setAxis(axis, value)
+			r.setCoordinate(&p, axis, value)
 		}
 		if open {
 			yield(p)
@@ -232,14 +274,16 @@ func countLeaves(v jsontext.Value) (n int) {
 }
 
 // times removes the array with the times of a line from the properties, and returns it or nil.
+// The arrays that converters nest in coordinateProperties become properties too.
 func (f *feature) times() jsontext.Value {
-	var nested struct {
-		Times jsontext.Value `json:"times"`
-	}
-	_ = json.Unmarshal(f.Properties["coordinateProperties"], &nested, lenient) // may be absent
-	if nested.Times.Kind() == '[' {
+	nested := (&message{value: f.Properties["coordinateProperties"]}).members()
+	if nested != nil {
 		delete(f.Properties, "coordinateProperties")
-		return nested.Times
+		maps.Copy(f.Properties, nested)
+	}
+	if nested["times"].Kind() == '[' {
+		delete(f.Properties, "times")
+		return nested["times"]
 	}
 	for _, name := range [...]string{"coordTimes", "times", "timestamps"} {
 		if v := f.Properties[name]; v.Kind() == '[' {

@@ -135,6 +135,8 @@ func (k *kmlReader) closeInPlacemark(parent, name string) error {
 		return k.arrays.times.add(k.time())
 	case parent == "Track" && name == "coord":
 		return k.arrays.positions.add(k.value())
+	case parent == "Track" && name == "angles": // they turn the icon, and need not be the course
+		k.Ignored.add(name)
 	case parent == "SimpleArrayData" && name == "value" && k.above(4) == "Track":
 		return k.arrays.addValue(k.value())
 	case name == "Track":

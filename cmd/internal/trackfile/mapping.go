@@ -117,7 +117,7 @@ func (m Mapping) replaces(title string) bool {
 }
 
 // visible returns the titles as they are read: renamed by Options.Columns, and "" for those
-// that it replaces or that are in Options.Ignore.
+// that it replaces or that are in Options.Ignore. Traccar's names get their units.
 func (r *reader) visible(titles []string) []string {
 	kept := slices.Clone(titles)
 	for i, title := range titles {
@@ -137,6 +137,9 @@ func (r *reader) visible(titles []string) []string {
 		} else if slices.ContainsFunc(present, func(m Mapping) bool { return m.replaces(title) }) {
 			kept[i] = ""
 		}
+	}
+	if isTraccar(titles) {
+		r.renameForTraccar(titles, kept)
 	}
 	return kept
 }

@@ -218,6 +218,7 @@ func (r *reader) measure(l *layout, p *point, f *model.Fix) error {
 			return fmt.Errorf("the accuracy %w", err)
 		case err != nil || v < m.least || v > m.most:
 			r.invalid(&l.of[field], cmp.Or(err, errValue))
+		case v == 0 && l.of[field].zeroIsUnknown:
 		default:
 			*m.value = float32(v)
 		}

@@ -256,10 +256,16 @@ func FuzzRead(f *testing.F) {
 	for _, text := range walks {
 		f.Add(text)
 	}
-	for _, texts := range []map[string]string{faults, loggers, ambiguities, exports} {
+	for _, texts := range []map[string]string{faults, loggers, ambiguities, exports, traccarExports, timedCoordinates} {
 		for text := range texts {
 			f.Add(text)
 		}
+	}
+	for text := range programTimes {
+		f.Add(text)
+	}
+	for text := range extendedPoints {
+		f.Add(text)
 	}
 	f.Add(gzipped(f, walks["CSV"]))
 	f.Add(string(zipOf(f, map[string]string{"a.gpx.gz": gzipped(f, walks["GPX 1.1"])})))

@@ -26,7 +26,7 @@ var (
 
 	errRounded   = errors.New("was rounded by a spreadsheet, as in 1.79E+12; format the column as a whole number and save the file again")
 	errShortYear = errors.New("has a date with a two-digit year; give the order in the column's name, as in date (yymmdd) or date (ddmmyy)")
-	errUnix      = errors.New("is not in Unix seconds or milliseconds; write it like 2026-01-31T12:00:00Z")
+	errUnix      = errors.New("is not a Unix time in seconds, milliseconds, microseconds or nanoseconds; write it like 2026-01-31T12:00:00Z")
 	errDayNumber = errors.New("is not in Unix seconds or milliseconds, and may be a spreadsheet's day number; format it as a date, or name the column t_unix if it counts seconds")
 	errLocal     = errors.New("is local time, and the header does not identify the zone; pass --tz")
 )
@@ -39,7 +39,7 @@ func (r *reader) timeOf(l *layout, p *point) (ts presence.Millis, known bool, er
 			continue
 		}
 		t, fault := r.timeIn(l, p, f)
-		inexact := fault == nil && table.Rounded(p[f])
+		inexact := fault == nil && roundedTime(p[f])
 		if fault == nil && t != 0 && !inexact {
 			return t, true, nil
 		}
@@ -80,15 +80,20 @@ func (r *reader) timeIn(l *layout, p *point, field int) (presence.Millis, error)
 		return 0, err
 	}
 	if !strings.Contains(text, ":") {
+		text = withoutDateWrapper(text)
 		switch n, err := table.Number(text, p.decimalComma()); {
 		case err == nil:
-			return r.unixTime(n, c.factor == 1)
+			return r.unixTime(n, c.factor)
 		case errors.Is(err, table.ErrThousands):
 			return 0, err
 		}
 	}
 	zone, unknown := r.zoneOf(&c, p[fZone])
 	t, err := timetext.Parse(text, zone)
+	if errors.Is(err, timetext.ErrSyntax) {
+		text = standardTime(text)
+		t, err = timetext.Parse(text, zone)
+	}
 	assumes := !r.assumedUTC && c.zone == nil && r.Zone == nil && !strings.HasSuffix(text, "Z") && table.Missing(p[fZone])
 	if err == nil && (unknown != nil || assumes) {
 		// The zone does not matter if the time has an offset.
@@ -102,12 +107,18 @@ func (r *reader) timeIn(l *layout, p *point, field int) (presence.Millis, error)
 	return presence.Millis(t.UnixMilli()), err
 }
 
-// unixTime reads seconds or milliseconds. A small number is valid only if the title says that it is in seconds.
-func (r *reader) unixTime(n float64, seconds bool) (presence.Millis, error) {
+// unixTime reads a number in the unit that its size suggests. unit is that of the title in seconds, or 0.
+// A small number is valid only if the title says that it is in seconds.
+func (r *reader) unixTime(n, unit float64) (presence.Millis, error) {
+	// The finer units count only from 2001. Earlier, they would match the ticks of .NET and Windows.
 	switch {
-	case n < 0 || n >= 1e13:
+	case 1e15 <= n && n < 1e16:
+		return presence.Millis(n) / 1000, nil
+	case 1e18 <= n && n < 1e19: // n is precise to a microsecond only
+		return presence.Millis(math.Round(n/1000)) / 1000, nil
+	case n < 0, n >= 1e13, unit == micro, unit == nano:
 		return 0, errUnix
-	case n < 1e8 && !seconds && (n != 0 || r.Replay):
+	case n < 1e8 && unit != 1 && (n != 0 || r.Replay):
 		return 0, errDayNumber
 	case n < float64(wire.MinTime):
 		n *= 1000
@@ -119,6 +130,9 @@ func (r *reader) unixTime(n float64, seconds bool) (presence.Millis, error) {
 func (r *reader) expandCompact(c *column, text string) (string, error) {
 	if text[0] > '3' || strings.Contains(text, ":") || c.factor == 1 && len(text) < 12 {
 		return text, nil
+	}
+	if len(text) == len("20240301100000123") && strings.Trim(text, "0123456789") == "" {
+		text = text[:14] + "." + text[14:]
 	}
 	m := compactText.FindStringSubmatch(text)
 	whole, _, _ := strings.Cut(text, ".")
@@ -222,9 +236,9 @@ func (r *reader) zoneOf(c *column, ofRow string) (*time.Location, error) {
 	return cmp.Or(r.Zone, time.UTC), nil
 }
 
-// parseTime reads a date and time, or Unix seconds or milliseconds.
+// parseTime reads a date and time, or a Unix time.
 func (r *reader) parseTime(s string) (presence.Millis, error) {
-	if table.Rounded(s) {
+	if roundedTime(s) {
 		return 0, errRounded
 	}
 	return r.timeIn(r.native, &point{fTime: s}, fTime)

@@ -22,6 +22,7 @@ type xmlReader struct {
 	format xmlFormat
 	path   []string // the open elements; during open and close, the last is the element itself
 	text   []byte   // the start of the innermost element's text
+	point  xmlPoint
 
 	// stream receives the text of the innermost element instead, which may then have any length.
 	stream   func([]byte)
@@ -32,7 +33,7 @@ var (
 	errCutXML   = damage{errors.New("the XML is malformed or cut off; export the file again")}
 	errOtherXML = notATrack{errors.New("the file is XML but not GPX, KML or TCX; convert it to one of them")}
 
-	// unclosedHTML are the elements of descriptions that need no end tag. No format has such elements.
+	// unclosedHTML are the elements of descriptions that need no end tag.
 	unclosedHTML = []string{"br", "p", "img", "hr", "li", "tr", "td", "th", "dd", "dt", "col", "wbr", "meta", "input"}
 	// neverNested are the elements that end an open one of the same name.
 	neverNested = []string{"trkpt", "Trackpoint", "when", "coord", "Placemark", "wpt", "trk", "Activity", "gpx", "kml", "TrainingCenterDatabase"}
@@ -62,7 +63,7 @@ func (x *xmlReader) readTags() error {
 			return errCutXML
 		case err != nil:
 			return nil
-		case t.name == "", slices.ContainsFunc(unclosedHTML, func(name string) bool { return strings.EqualFold(name, t.name) }):
+		case t.name == "", x.isHTML(t):
 			continue
 		case t.start:
 			err = x.enter(t)
@@ -74,6 +75,12 @@ func (x *xmlReader) readTags() error {
 			return err
 		}
 	}
+}
+
+// isHTML reports whether a tag is one of unclosedHTML. In the extensions of GPX, hr is a heart rate.
+func (x *xmlReader) isHTML(t tag) bool {
+	named := slices.ContainsFunc(unclosedHTML, func(name string) bool { return strings.EqualFold(name, t.name) })
+	return named && !(x.inPoint() && slices.Contains(x.path, "extensions"))
 }
 
 // takeText reads control characters as white space.

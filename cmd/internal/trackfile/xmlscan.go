@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"html"
+	"iter"
 	"regexp"
 	"strings"
 )
@@ -138,21 +139,33 @@ func parseTag(text []byte, empty bool) tag {
 
 // attribute returns a value by the local name, or "".
 func (t tag) attribute(name string) string {
-	for rest := string(t.attributes); ; {
-		key, value, _ := strings.Cut(rest, "=")
-		if value = strings.TrimLeft(value, " "); value == "" {
-			return ""
-		}
-		if quote := value[:1]; quote != `"` && quote != "'" {
-			value, rest, _ = strings.Cut(value, " ")
-		} else if end := strings.Index(value[1:], quote); end >= 0 {
-			value, rest = value[1:1+end], value[2+end:]
-		} else {
-			return ""
-		}
-		key = strings.TrimRight(key, " ")
-		if key[strings.LastIndexAny(key, " :")+1:] == name {
+	for key, value := range t.allAttributes() {
+		if key[strings.LastIndexByte(key, ':')+1:] == name {
 			return strings.TrimSpace(html.UnescapeString(value))
+		}
+	}
+	return ""
+}
+
+// allAttributes iterates over the names, with their prefixes, and the escaped values.
+func (t tag) allAttributes() iter.Seq2[string, string] {
+	return func(yield func(key, value string) bool) {
+		for rest := string(t.attributes); ; {
+			key, value, _ := strings.Cut(rest, "=")
+			if value = strings.TrimLeft(value, " "); value == "" {
+				return
+			}
+			if quote := value[:1]; quote != `"` && quote != "'" {
+				value, rest, _ = strings.Cut(value, " ")
+			} else if end := strings.Index(value[1:], quote); end >= 0 {
+				value, rest = value[1:1+end], value[2+end:]
+			} else {
+				return
+			}
+			key = strings.TrimRight(key, " ")
+			if !yield(key[strings.LastIndexByte(key, ' ')+1:], value) {
+				return
+			}
 		}
 	}
 }
