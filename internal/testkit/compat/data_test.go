@@ -163,6 +163,12 @@ func requireIncludes(t require.TestingT, want, got any, path string) {
 				require.Regexp(t, "^s~", got.(map[string]any)[field], path)
 				continue
 			}
+			// Up to 0.12, asking or blocking any id showed that user's name and colour.
+			listedByID := want["stranger"] == nil && (strings.Contains(path, ".asked[") || strings.Contains(path, ".blocked["))
+			withheld := (field == "name" || field == "color") && got.(map[string]any)[field] == nil
+			if listedByID && withheld {
+				continue
+			}
 			requireIncludes(t, want[field], got.(map[string]any)[field], path+"."+field)
 		}
 	case []any:
