@@ -88,7 +88,7 @@ func appendRow(b []byte, r *model.Row) []byte {
 		}
 	case r.Greeting != nil:
 		b = appendGreeting(b, r.Greeting)
-	case r.Via != "" && r.List == model.Asking:
+	case r.Via != "":
 		b = appendPlain(b, `,"via":"`, string(r.Via))
 	}
 	return append(b, '}')

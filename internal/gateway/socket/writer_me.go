@@ -50,6 +50,9 @@ func (n *news) apply(m *model.Me) {
 		}
 	}
 	for _, row := range m.Rows {
+		if row.List == model.Asked { // there it only serves showsName
+			row.Via = ""
+		}
 		key := rowKey{row.User, row.List}
 		if i, ok := n.index[key]; ok {
 			row.Match = row.Match || n.Rows[i].Match && !row.Removed // a change of the share does not repeat it
