@@ -54,6 +54,22 @@ func chooseShare(caller context.Context, user, friend presence.UserID, mode pres
 	}
 }
 
+// restrictOnly returns the update for a share that the operator sets. It refuses one that would reveal more.
+func restrictOnly(now presence.Millis, mode presence.Mode, until presence.Millis, then *presence.Mode) shareUpdate {
+	return func(_ context.Context, _ Tx, was model.Share) (newShare, error) {
+		want := model.NewShare(mode, until, then, was)
+		if until == 0 { // apps return to Then when the user ends a hide
+			want.Then = model.Tighter(want.Then, model.NewShare(mode, 0, nil, was).Then)
+		}
+		if intersect(was, want, now) != want {
+			return newShare{Share: was, refusal: fence.ErrReveals}, nil
+		}
+		is := newShare{Share: want}
+		is.ends(was, now)
+		return is, nil
+	}
+}
+
 // narrow returns a share that from now on reveals no more than stored or want. If nothing of
 // want remains, it returns fence.ErrReveals; a hide of a user who is hidden already succeeds.
 func narrow(stored, want model.Share, now presence.Millis) (model.Share, error) {

@@ -7,7 +7,6 @@ import (
 	"errors"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
-	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
 	"github.com/kith-nearby/kith/presence"
@@ -123,19 +122,7 @@ func (db *DB) SetAll(ctx context.Context, id presence.UserID, mode presence.Mode
 
 // RestrictAll implements store.Users.
 func (db *DB) RestrictAll(ctx context.Context, id presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (store.User, error) {
-	now := choiceTime(ctx)
-	u, _, err := db.updateAll(ctx, id, func(_ context.Context, _ Tx, was model.Share) (newShare, error) {
-		want := model.NewShare(mode, until, then, was)
-		if until == 0 { // apps return to Then when the user ends a hide
-			want.Then = model.Tighter(want.Then, model.NewShare(mode, 0, nil, was).Then)
-		}
-		if intersect(was, want, now) != want {
-			return newShare{Share: was, refusal: fence.ErrReveals}, nil
-		}
-		is := newShare{Share: want}
-		is.ends(was, now)
-		return is, nil
-	})
+	u, _, err := db.updateAll(ctx, id, restrictOnly(choiceTime(ctx), mode, until, then))
 	return u, err
 }
 
