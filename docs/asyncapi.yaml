@@ -51,6 +51,7 @@ channels:
       share: {$ref: '#/components/messages/share'}
       far: {$ref: '#/components/messages/far'}
       sos: {$ref: '#/components/messages/sos'}
+      link: {$ref: '#/components/messages/link'}
       lead: {$ref: '#/components/messages/lead'}
       view: {$ref: '#/components/messages/view'}
       strangers: {$ref: '#/components/messages/strangers'}
@@ -117,6 +118,7 @@ operations:
       - {$ref: '#/channels/socket/messages/share'}
       - {$ref: '#/channels/socket/messages/far'}
       - {$ref: '#/channels/socket/messages/sos'}
+      - {$ref: '#/channels/socket/messages/link'}
       - {$ref: '#/channels/socket/messages/lead'}
       - {$ref: '#/channels/socket/messages/view'}
       - {$ref: '#/channels/socket/messages/strangers'}
@@ -401,6 +403,24 @@ components:
           age_ms: {$ref: '#/components/schemas/choiceAge'}
           awaited: {$ref: '#/components/schemas/choiceAwaited'}
           'on': {type: boolean, examples: [true]}
+    link:
+      summary: End a follow link
+      description: |
+        Answered by `ok`, or by `not_found` if the user has no such active link. A repeat with the same `key` gets `ok`.
+        Room guests get `forbidden`.
+      examples:
+        - payload: {"type": "link", "id": "q1", "op": "end", "link": "5f0c2a9e41d7b3860c1e9a7d42f6b8a3", "key": "k7Qp#5", "age_ms": 0}
+      payload:
+        type: object
+        required: [type, op, link]
+        properties:
+          type: {const: link}
+          id: {$ref: '#/components/schemas/id'}
+          key: {$ref: '#/components/schemas/choiceKey'}
+          age_ms: {$ref: '#/components/schemas/choiceAge'}
+          awaited: {$ref: '#/components/schemas/choiceAwaited'}
+          op: {enum: [end]}
+          link: {type: string, description: The link's id, examples: [5f0c2a9e41d7b3860c1e9a7d42f6b8a3]}
     lead:
       summary: Make this the device whose position counts
       description: |

@@ -34,6 +34,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 	follow := links.Service{Store: n.store, Rooms: n.rooms, Sync: n.common.Changes.Sync}
 	logins := changes.Logins{Accounts: n.holds.Accounts(n.accounts), Changes: n.changes, Read: n.store.ArrivalOf, Here: n.views.Here}
 	needs := socket.SocketPorts{Viewers: follow, Keys: n.keys, Far: far, Live: actorsOf, Accounts: logins, Readiness: status.Admission{Of: n.ready}, Strangers: n.strangersPort(), Router: n.router, Rooms: n.holds.Rooms(n.rooms), SOS: n.holds.SOS(n.alerts)}
+	needs.Links = n.holds.Links(follow)
 	needs.Allowed = live.Allowed{OwnRules: n.store, Host: n.host, Holds: &n.holds}
 	sockets := socket.NewSockets(n.hub, needs, n.auth)
 	c := httpapi.DefaultHTTPConfig()
@@ -45,7 +46,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 	reports := greetings.Reports{Store: n.store, Now: n.now}
 	public := httpapi.NewPublicHandler(c, httpapi.HTTPPorts{
 		Rooms: n.holds.Rooms(n.rooms), RoomPeers: n.rooms, RoomActors: &n.app.Rooms, Router: n.router, Far: far, Places: n.alerts, SOS: n.holds.SOS(n.alerts), Choices: n.alerts, Push: n.pushPort(), Notifications: n.common.Push,
-		Live: actorsOf, Links: n.holds.Links(follow), Views: n.views, Accounts: n.holds.Accounts(n.accounts), Operator: n.accounts,
+		Live: actorsOf, Links: needs.Links, Views: n.views, Accounts: n.holds.Accounts(n.accounts), Operator: n.accounts,
 		TrackerIDs: n.store, Users: n.store, Keys: n.keys, SignIns: n.keys, OwnInvites: own, Phones: n.trackers,
 		Conversations: greeted, Pools: greeted, Reports: reports, StoredActors: n.stored,
 		FriendLists:    account.FriendLists{Accounts: n.accounts, Store: n.store},

@@ -125,64 +125,6 @@ func TestRemaining_AnOwnerCanShutTheBlockedOut(t *testing.T) {
 	}
 }
 
-func TestRemaining_ALinkThatWasEndedOfflineEndsAtTheReconnect(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
-	n.report("kim", fix{Lat: homeLat, Lng: homeLng, Seq: 1})
-	var link struct{ ID string }
-	require.NoError(t, json.Unmarshal(n.as("kim", http.MethodPost, "/v1/me/links", map[string]any{}), &link))
-	origin, relay := relayPaths(t, n, "/v1/ws", "/v1/me/links/"+link.ID)
-	tb := openBrowser(t, origin).signIn(origin, "kim", phone)
-	tb.has("#links-on", "Your link is active")
-	eval[bool](tb, `(() => {
-		const [send, request] = [WebSocket.prototype.send, fetch];
-		window.order = [];
-		WebSocket.prototype.send = function (frame) { frame.includes('"connect"') && order.push("connect"); return send.call(this, frame); };
-		window.fetch = (url, init) => request(url, init).then((answer) => (answer.ok && init?.method === "DELETE" && order.push("end"), answer));
-		return true;
-	})()`)
-	tb.disconnected(relay, func() {
-		tb.click("#link-end")
-		tb.has("#links", "The link is still active")
-	})
-	tb.lacks("#links-on, dialog")
-	require.Equal(t, "end connect", eval[string](tb, `order.slice(-2).join(" ")`), "the link's viewers get no position from the outage")
-	require.JSONEq(t, `{"links":[]}`, string(n.as("kim", http.MethodGet, "/v1/me/links", nil)))
-}
-
-func TestRemaining_AnEndedLinkGetsNoPositionOfAnSOS(t *testing.T) {
-	t.Parallel()
-	n := serve(t)
-	n.as("kim", http.MethodPost, "/v1/me/links", map[string]any{})
-	origin, sockets := relayPaths(t, n, "/v1/ws")
-	tb := locatedTab(t, origin, "kim")
-	tb.has("#links-on", "Your link is active")
-	// Requests fail until down is cleared.
-	eval[bool](tb, `(() => {
-		const request = fetch;
-		Object.assign(window, { order: [], down: true, posts: 0 });
-		window.fetch = (url, init) => {
-			if (init?.method === "POST") posts++;
-			if (init?.method !== undefined && down) return Promise.reject(new TypeError("down"));
-			if (init?.method === "POST") order.push("post");
-			return request(url, init).then((answer) => (init?.method === "DELETE" && order.push("end"), answer));
-		};
-		return true;
-	})()`)
-	tb.disconnected(sockets, func() {
-		tb.click("#link-end")
-		tb.has("#links", "The link is still active")
-		tb.click("#links-done")
-		tb.has("#links-on", "waiting to end")
-		tb.click("#sos button")
-		tb.click("dialog[open] .danger")
-		tb.until("has tried to send the SOS", `posts > 0 && !(down = false)`)
-		tb.has("#my-sos", "Your SOS is on.")
-		require.Equal(t, "end", eval[string](tb, `order[0]`))
-	})
-	tb.lacks("#links-on")
-}
-
 func TestRemaining_DoesNotRevealWhichMemberAStrangerIs(t *testing.T) {
 	t.Parallel()
 	n := serve(t, "strangers.tick=1s", "strangers.min_people=2")

@@ -136,6 +136,7 @@ var deviceRows = group{rows: []row{
 		backend("DELETE /v1/users/{invitee}"), signOut),
 	flat(timed(addLink), dropLink),
 	flat(addLink, timed(user("GET /v1/me/links").has("{link}")), dropLink),
+	flat(addLink, timed(message("link", `"type":"link","op":"end","link":"{link}"`)), user("GET /v1/me/links").lacks("{link}")),
 	flat(addLink, timed(dropLink), user("GET /v1/me/links").lacks("{link}")),
 	flat(addLink, timed(visit("connectGuest", `"invite":"{invite}"`, `"event":"state"`)), dropLink).named("follow link"),
 }}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"math"
+	"slices"
 	"time"
 	"unicode"
 	"unicode/utf8"
@@ -175,11 +176,11 @@ func (f *Frame) text(m member, text []byte) (ok bool) {
 	case mPool:
 		f.Pool = new(string(text))
 		return len(text) == 0 || model.ValidPool(*f.Pool)
+	case mLink:
+		f.Link = string(text)
+		return len(text) > 0 && !tooLongID(text)
 	case mOp:
-		f.Op = oneOf(text, friendOps)
-		if f.Op == "" {
-			f.Op = oneOf(text, roomOps)
-		}
+		f.Op = cmp.Or(oneOf(text, friendOps), oneOf(text, roomOps), oneOf(text, linkOps))
 		return f.Op != ""
 	}
 	return f.Call.text(m, text)
@@ -288,6 +289,7 @@ var needs = [typeCount]need{
 	Far:       {must: mOn},
 	SOS:       {must: mOn, may: mChoice},
 	View:      {must: mOn},
+	Link:      {must: mOp | mLink, may: mChoice},
 }
 
 func (f *Frame) check(s *scanner) *Error {
@@ -354,6 +356,10 @@ func (f *Frame) checkType() *Error {
 		return f.checkStrangers()
 	case Room:
 		return f.checkRoom()
+	case Link:
+		if !slices.Contains(linkOps, f.Op) {
+			return badMember(mOp)
+		}
 	case Share:
 		if f.has&mUntil != 0 && f.Until != 0 && f.Until < MinTime {
 			return NewError(BadTime, "until", "until is out of range; send Unix milliseconds.")
@@ -411,6 +417,7 @@ var memberNames = map[member]struct{ name, must string }{
 	mCard:     {"card", "must be a JSON object, nested at most 64 deep."},
 	mPool:     {"pool", "must be a single line of at most 64 characters."},
 	mLinger:   {"linger", "must be true or false."},
+	mLink:     {"link", "must be the id of a follow link."},
 	mStranger: {"stranger", "must be an id from the list of strangers."},
 
 	mAbsentEvents: {"absent_events", "must be true or false."},

@@ -28,6 +28,7 @@ const (
 	SOS
 	Lead
 	View
+	Link
 	typeCount
 )
 
@@ -37,7 +38,7 @@ func TypeCount() Type { return typeCount }
 var typeNames = [typeCount]string{
 	Connect: "connect", Fix: "fix", Fixes: "fixes", Still: "still", Radius: "radius", Friend: "friend",
 	Share: "share", Strangers: "strangers", Room: "room", Token: "token", Pong: "pong", Far: "far", SOS: "sos",
-	Lead: "lead", View: "view",
+	Lead: "lead", View: "view", Link: "link",
 }
 
 // String is the type as clients write it; "" for NoType.
@@ -52,10 +53,11 @@ func parseType(name []byte) Type {
 	return NoType
 }
 
-// Operations of friend and room frames, and the modes in order of presence.Mode.
+// Operations of friend, room and link frames, and the modes in order of presence.Mode.
 var (
 	friendOps = []string{"request", "accept", "decline", "remove", "block", "unblock"}
 	roomOps   = []string{"create", "join", "leave", "position", "send", "signal", "invite", "pin", "kick", "close", "revoke"}
+	linkOps   = []string{"end"}
 	modes     = []string{"exact", "area", "none"}
 )
 
@@ -81,7 +83,7 @@ type Frame struct {
 	AckDelay time.Duration     // connect: how long an ack may wait for another frame
 	Fix      RawFix            // fix; still (Seq only)
 	Fixes    []Item            // fixes
-	Op       string            // friend, room
+	Op       string            // friend, room, link
 	User     presence.PublicID // friend, share ("" = everyone)
 	Mode     presence.Mode     // share
 	Until    presence.Millis   // share; 0 = no end
@@ -93,6 +95,7 @@ type Frame struct {
 	Card     *string           // strangers: as JSON; nil = not given
 	Pool     *string           // strangers; nil = not given
 	Linger   *bool             // strangers; nil = not given
+	Link     string            // link: the id of a follow link
 
 	EndMatches bool // strangers
 
@@ -169,6 +172,7 @@ const (
 	mLinger
 	mEndMatches
 	mAllowed
+	mLink
 )
 
 // mChoice is what every choice may have.

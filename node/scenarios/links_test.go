@@ -143,6 +143,34 @@ func TestLink_ViewersFollowTheSharerUntilItIsEnded(t *testing.T) {
 	})
 }
 
+func TestLink_EndingIsAProtectiveChoice(t *testing.T) {
+	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+		tw.start().befriend("ann", "bob")
+		ann, phone := tw.as("ann", len(tw.slots)-1), tw.user("ann")
+		phone.fix(1, 52.5, 13.4)
+		// Each returns the code of the refusal, or nil.
+		overSocket := func(choice msg) any { return phone.request(choice)["code"] }
+		overHTTP := func(choice msg) any {
+			answer := decodeAs[struct{ Refused msg }](t, ann.ok(http.MethodPost, "/v1/me/choices", msg{"choice": choice}))
+			return answer.Refused["code"]
+		}
+		for _, choose := range []func(msg) any{overSocket, overHTTP} {
+			l := ann.createLink(nil)
+			end := func(key string) msg { return msg{"type": "link", "op": "end", "link": l.ID, "key": key, "age_ms": 60_000} }
+			viewer := tw.anonymous().follows(l, 52.5)
+			require.Equal(t, "forbidden", viewer.request(end("v#1"))["code"])
+			require.Equal(t, "not_found", tw.user("bob").request(end("b#1"))["code"])
+			require.Len(t, ann.links(), 1)
+
+			require.Nil(t, choose(end("a#1")))
+			require.Equal(t, model.Unauthorized, viewer.closed())
+			tw.requireEnded(l)
+			require.Nil(t, choose(end("a#1")), "its answer was lost")
+			require.Equal(t, "not_found", choose(end("a#2")))
+		}
+	})
+}
+
 func TestLink_AViewerCanOnlyWatchAndLearnsOnlyPositions(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		tw.start().befriend("ann", "bob")

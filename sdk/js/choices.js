@@ -17,7 +17,7 @@
 /** Whether the server orders a command among the user's choices. @param {Message} message */
 export function isChoice({ type, op }) {
   if (type === "room") return op === "leave" || op === "position" || op === "join";
-  return ["share", "friend", "strangers", "sos"].includes(type);
+  return ["share", "friend", "strangers", "sos", "link"].includes(type);
 }
 
 /** Whether a command must never be lost. @param {Message} message */
@@ -31,6 +31,8 @@ export function isProtective({ type, op, on, mode, until }) {
       return on === false;
     case "room":
       return op === "leave" || (op === "position" && on === false);
+    case "link":
+      return op === "end";
     default:
       return type === "sos" && on === true;
   }

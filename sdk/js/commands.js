@@ -132,7 +132,7 @@ export class Commands {
 
   /** @param {string} id */
   async endLink(id) {
-    await this.#call("DELETE", ["links", id]);
+    await this.#request({ type: "link", op: "end", link: id });
   }
 
   /** @returns {Promise<{places: Place[], offers: Offer[]}>} */

@@ -6,6 +6,7 @@ import { apiURL, userOf } from "./address.js";
 import { within } from "./clock.js";
 import { KithError } from "./errors.js";
 import { callAPI } from "./http.js";
+import { endByRoute, needsLinkRoute } from "./linkroute.js";
 import { Timers } from "./timers.js";
 
 /**
@@ -133,7 +134,14 @@ export class Fallback {
   async #postChoice(signal) {
     const { choice, settle } = this.#parts.outbox.lend();
     const { refused, ...answer } = await this.#call(signal, "me/choices", { choice });
-    settle(refused && new KithError(refused.code, refused.message, { field: refused.field }), answer);
+    const error = refused && new KithError(refused.code, refused.message, { field: refused.field });
+    settle(needsLinkRoute(choice, error) ? await endByRoute(choice, (path) => this.#remove(signal, path)) : error, answer);
+  }
+
+  /** @param {AbortSignal} signal @param {string} path */
+  #remove(signal, path) {
+    const { opt, clock, times } = this.#parts;
+    return within(callAPI(opt.fetch, apiURL(opt.url, path), this.#token, { method: "DELETE", signal }), times.request, clock, "the request");
   }
 
   /** The fix stays queued, so that the socket sends the backlog in order. @param {AbortSignal} signal @param {number} ms */

@@ -363,7 +363,7 @@ export interface Connected {
 export interface Choice {
   readonly key: string;
   /** The socket message, without `id`, `key` and `age_ms`. */
-  readonly message: { readonly type: "share" | "friend" | "strangers" | "sos" | "room"; readonly [field: string]: unknown };
+  readonly message: { readonly type: "share" | "friend" | "strangers" | "sos" | "room" | "link"; readonly [field: string]: unknown };
   /** When it was made, in Unix milliseconds by the device's clock. */
   readonly made: number;
 }
@@ -651,6 +651,7 @@ export class KithClient {
   /** Anybody with the URL sees the user's name and latest position. `for_s` is 3,600 by default, and seven days at most. */
   createLink(options?: { for_s?: number; name?: string }): Promise<NewFollowLink>;
   links(): Promise<FollowLink[]>;
+  /** A protective choice. If the link has ended already, it is refused with `not_found`. */
   endLink(id: string): Promise<void>;
   places(): Promise<{ places: Place[]; offers: Offer[] }>;
   putPlace(place: Place): Promise<void>;

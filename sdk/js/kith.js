@@ -123,6 +123,7 @@ export class KithClient extends Commands {
     this.#outbox = new Outbox({
       ...parts,
       journal: this.#store.journal,
+      remove: (path) => (this.#guest === undefined ? this.#http(apiURL(this.#opt.url, path), { method: "DELETE" }) : Promise.reject(new KithError("not_found", "Guests have no links."))),
       silent: () => this.#ended(LOST, "the server did not answer a choice", true),
       left: (event) => this.#onChoice(event),
       changed: (choices) => this.#emit("choices", choices),

@@ -2,8 +2,10 @@
 // Keeps protective choices until the server has answered them, and keeps all requests in the order of their calls.
 
 import { answered, frameOf, inServerTime, isChoice, isProtective, replaces, shown, startsSOS } from "./choices.js";
+import { within } from "./clock.js";
 import { randomName } from "./device.js";
 import { KithError } from "./errors.js";
+import { endByRoute, needsLinkRoute } from "./linkroute.js";
 import { Timers } from "./timers.js";
 
 /** @import { Entry, Message } from "./choices.js" */
@@ -23,6 +25,7 @@ import { Timers } from "./timers.js";
  * @property {import("./requests.js").Requests} requests
  * @property {import("./journal.js").Journal} journal
  * @property {(frame: object) => void} send
+ * @property {(path: string) => Promise<unknown>} remove Sends DELETE to a path below /v1.
  * @property {() => void} silent Ends a connection that has not answered.
  * @property {() => void} flush Sends the fixes that are no longer held back.
  * @property {(choices: readonly Choice[]) => void} changed
@@ -38,6 +41,8 @@ const IN_MEMORY = "The choice is not confirmed, and is kept only in memory. Keep
 
 /** @param {Waiting} waiting */
 const isSOS = ({ entry }) => startsSOS(entry);
+/** @param {Waiting} waiting */
+const endsLink = ({ entry }) => entry.message.type === "link";
 
 export class Outbox {
   /** @type {readonly Choice[]} */
@@ -195,6 +200,10 @@ export class Outbox {
   answer(id, error, answer) {
     if (this.#flight === undefined || this.#flight.id !== id) return false;
     const { waiting } = this.#flight;
+    if (needsLinkRoute(waiting.entry.message, error)) {
+      this.#answerByRoute(this.#flight.id, waiting.entry.message);
+      return true;
+    }
     this.#flight = undefined;
     this.#timers.cancel("answer");
     if (error?.temporary) {
@@ -205,6 +214,13 @@ export class Outbox {
     }
     this.#finish(waiting, error, answer);
     return true;
+  }
+
+  /** Takes the route's answer for that of the socket, before the socket would count as silent. @param {string} id @param {Message} message */
+  #answerByRoute(id, message) {
+    const { clock, times, remove } = this.#parts;
+    const failed = () => new KithError("unavailable", "The link could not be ended yet.", { temporary: true });
+    void within(endByRoute(message, remove), times.request / 2, clock, "the request").catch(failed).then((error) => this.answer(id, error));
   }
 
   /** @param {Waiting} waiting @param {KithError | undefined} error @param {object} [answer] */
@@ -271,12 +287,20 @@ export class Outbox {
       order = entry.order = Math.max(entry.order, order + 1);
       this.#parts.journal.putChoice(entry);
     }
-    const [stored, again] = [earlier.find(isSOS), own.find(isSOS)];
-    if (stored && this.#endedSOS) this.#cancel(stored);
-    else if (stored && again && again !== this.#flight?.waiting) {
-      stored.calls = again.calls;
-      this.#remove(again);
+    const storedSOS = earlier.find(isSOS);
+    if (storedSOS && this.#endedSOS) this.#cancel(storedSOS);
+    else this.#join(storedSOS, own.find(isSOS));
+    // A link can end only once, and an application may ask for that after each start.
+    for (const again of own.filter(endsLink)) {
+      this.#join(earlier.find(({ entry }) => replaces(again.entry.message, entry.message)), again);
     }
+  }
+
+  /** Lets a stored choice stand for the same one of this run. @param {Waiting | undefined} stored @param {Waiting | undefined} again */
+  #join(stored, again) {
+    if (!stored || !again || again === this.#flight?.waiting) return;
+    stored.calls = new Set([...stored.calls, ...again.calls]);
+    this.#remove(again);
   }
 
   #cancelSOS() {

@@ -7,6 +7,7 @@ import { answered, frameOf, shown, startsSOS } from "./choices.js";
 import { CLOCK, within } from "./clock.js";
 import { KithError, storageError } from "./errors.js";
 import { callAPI } from "./http.js";
+import { endByRoute, needsLinkRoute } from "./linkroute.js";
 import { Queues, UNKNOWN, keepsChoices } from "./owner.js";
 import { TIMES, checkRanges } from "./rules.js";
 import { ServerTime } from "./servertime.js";
@@ -211,7 +212,8 @@ class Upload {
   async #sendChoice() {
     const [entry] = this.#choices;
     const { refused, ...answer } = await this.#post("me/choices", { choice: frameOf(entry, { now: this.#clock.now(), ahead: this.#time.ahead ?? 0 }) });
-    const error = refused && new KithError(refused.code, refused.message, { field: refused.field });
+    let error = refused && new KithError(refused.code, refused.message, { field: refused.field });
+    if (needsLinkRoute(entry.message, error)) error = await endByRoute(entry.message, (path) => this.#http(path, this.#token, { method: "DELETE" }));
     this.#result[error ? "refused" : "sent"].choices.push(answered(entry, error, answer));
     this.#choices.shift();
     await this.#storage(() => this.#queues.remove(this.#user, { choices: [entry] }, this.#seq));
@@ -239,7 +241,7 @@ class Upload {
     const left = this.#deadline - this.#clock.now();
     if (left <= 0) throw new KithError("timeout", "The upload reached its time limit.", { temporary: true });
     const abort = new AbortController();
-    const answer = callAPI(fetch, apiURL(this.#url, path), token, { ...request, signal: abort.signal }).then((response) => response.json());
+    const answer = callAPI(fetch, apiURL(this.#url, path), token, { ...request, signal: abort.signal }).then((response) => (response.status === 204 ? {} : response.json()));
     return within(answer, left, this.#clock, "the request").finally(() => abort.abort());
   }
 

@@ -222,6 +222,7 @@ func (d *goDriver) startCall(message map[string]any) {
 type call struct {
 	kith.Share
 	Type, Op, User, Stranger, Name string
+	Link                           string
 	On, Linger                     bool
 	Pool                           *string
 	ForMS                          int64   `json:"for_ms"`
@@ -247,6 +248,8 @@ func (m *call) make(ctx context.Context, c *kith.Client) (err error) {
 		err = c.MeetStrangers(ctx, time.Duration(m.ForS*float64(time.Second)), m.Name)
 	case m.Type == "strangers":
 		err = c.LeaveStrangers(ctx)
+	case m.Type == "link":
+		err = c.EndLink(ctx, m.Link)
 	case m.Type == "room":
 		_, err = c.Room(ctx, m.Op, m.fields)
 	default:

@@ -103,8 +103,7 @@ func forward(ctx context.Context, end func(), to io.Writer, from io.Reader, deci
 			return
 		}
 		if !v.lose {
-			// The methods GET, PUT and POST all end in T.
-			_, _ = to.Write(bytes.Replace(buf[:n], []byte("T /kith/"), []byte("T /"), 1))
+			_, _ = to.Write(bytes.Replace(buf[:n], []byte(" /kith/"), []byte(" /"), 1))
 		}
 	}
 }

@@ -114,11 +114,11 @@ func TestScenarios(t *testing.T) {
 		all.Go(func() {
 			t.Run(language, func(t *testing.T) {
 				driver := prepare(t)
-				list := []map[string]func(*run){scenarios, choiceScenarios, timeScenarios, storageScenarios, seededScenarios(), roomScenarios, poolScenarios, fallbackScenarios, outageScenarios}
+				list := []map[string]func(*run){scenarios, choiceScenarios, timeScenarios, storageScenarios, seededScenarios(), roomScenarios, poolScenarios, fallbackScenarios, outageScenarios, linkScenarios}
 				if language == "Go" {
 					list[3] = map[string]func(*run){"the seeded schedule fails without an outbox": withoutOutbox}
 				} else {
-					list = append(list, storedOutageScenarios)
+					list = append(list, storedOutageScenarios, storedLinkScenarios)
 				}
 				var each sync.WaitGroup
 				for _, group := range list {

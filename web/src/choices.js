@@ -3,9 +3,9 @@
 import { messageOf } from "./api.js";
 
 /** @import { Live } from "./types.js" */
-/** @typedef {{type: string, op?: string, user?: string, room?: string, mode?: string, until?: number, then?: string}} Message */
+/** @typedef {{type: string, op?: string, user?: string, room?: string, link?: string, mode?: string, until?: number, then?: string}} Message */
 /** @typedef {{key: string, message: Message, made: number}} Choice */
-/** @typedef {Choice & {state: string, error?: Error}} Outcome */
+/** @typedef {Choice & {state: string, error?: Error & {code?: string}}} Outcome */
 
 /** A choice that is confirmed within this time shows no warning, in ms. */
 const graceMs = 1500;
@@ -19,6 +19,12 @@ const isOverdue = ({ made }) => Math.abs(Date.now() - made) >= graceMs; // the c
 
 /** Whether a message sets the share with one friend, or with "" for everyone. @param {Message} message @param {string} user */
 export const isShare = (message, user) => message.type === "share" && (message.user ?? "") === user;
+
+/** Whether a follow link is over, even if it had already expired or ended. @param {Outcome} outcome */
+export function hasEndedLink({ message, state, error }) {
+  if (message.type !== "link") return false;
+  return state === "confirmed" || error?.code === "not_found";
+}
 
 export class Choices {
   /** @type {{key: string, message: Message, error?: Error}[]} */
@@ -73,8 +79,9 @@ export class Choices {
   /** @param {Outcome} outcome */
   onOutcome(outcome) {
     const { state, message } = outcome;
-    if (state === "refused") this.refused = [...this.refused, outcome].slice(-mostRefused);
-    if (state === "confirmed") this.#announce(outcome);
+    if (hasEndedLink(outcome)) this.#live.emit("say", "The link has ended.");
+    else if (state === "refused") this.refused = [...this.refused, outcome].slice(-mostRefused);
+    else if (state === "confirmed") this.#announce(outcome);
     if (message.op === "remove") this.#withdrawn.delete(message.user ?? "");
     this.#live.emit("change");
   }
@@ -106,6 +113,8 @@ export class Choices {
         return op === "block" ? `blocking ${who}` : this.#withdrawn.has(user ?? "") ? `cancelling your request to ${who}` : `removing ${who}`;
       case "strangers":
         return "hiding from strangers";
+      case "link":
+        return "ending a live link";
       case "room":
         return `${op === "position" ? "hiding your location in" : "leaving"} ${this.#live.client.rooms.get(room)?.name || "a room"}`;
       default:

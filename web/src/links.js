@@ -1,13 +1,15 @@
 // The sharer's side of follow links: the button, the bar that shows while one is active, and their list.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { hasEndedLink } from "./choices.js";
 import { publicLink } from "./config.js";
 import { Copyable, useRequest } from "./controls.js";
 import { html } from "./html.js";
 import { addressOf, forgetAddress, keepAddress } from "./linkaddresses.js";
-import { endLink, waitingEndings } from "./linkendings.js";
+import { Unconfirmed } from "./unconfirmed.js";
 import "./links.css";
 
 /** @import { FollowLink } from "../../sdk/js/kith.js" */
+/** @import { Message, Outcome } from "./choices.js" */
 /** @import { FieldEvent, Live } from "./types.js" */
 
 /** How often the viewers of active links are counted. */
@@ -93,21 +95,21 @@ export function useFollowLinks(live) {
     share(publicLink(url)).then((shared) => shared || setOpen(true));
   });
   /** @param {string} id */
-  const end = (id) => run(async () => {
-    await endLink(live, id).catch((e) => {
-      setOpen(true);
-      throw e;
-    });
+  const end = async (id) => {
+    await live.awake().endLink(id).catch((error) => error.code === "not_found" || live.choices.report(error));
+  };
+  /** The answer may come long after the call, or after a reload. @param {Outcome} outcome */
+  const onOutcome = (outcome) => {
+    if (!hasEndedLink(outcome)) return;
+    const { link: id = "" } = outcome.message;
+    const hasFocus = Boolean(document.activeElement?.closest("#links, #links-on"));
+    const remains = active.some((link) => link.id !== id);
     forgetAddress(live, id);
     apply((all) => all.filter((link) => link.id !== id));
-    live.emit("say", "The link has ended.");
-    if (active.length === 1) setOpen(false);
-    document.getElementById(open && active.length > 1 ? "links-done" : "panel")?.focus(); // the pressed button disappears
-  });
-  const online = live.link.state === "open";
-  useEffect(() => {
-    if (online) for (const id of waitingEndings(live)) end(id);
-  }, [online]);
+    if (!remains) setOpen(false);
+    if (hasFocus) document.getElementById(open && remains ? "links-done" : "panel")?.focus(); // the pressed button disappears
+  };
+  useLayoutEffect(() => live.on("choice", onOutcome));
   const button = !live.me.guest && html`<button class="float share-link" id="share-link" onClick=${() => create(hourS)}>
       <svg viewBox="0 0 24 24" aria-hidden="true"><path d="M12 15V3M8 7l4-4 4 4M7 11H5v10h14V11h-2" /></svg>Share a 1-hour link<span class="hidden"> to your live location</span></button>
     ${open && html`<${List} live=${live} links=${active} error=${error} onCreate=${create} onEnd=${end} onClose=${() => setOpen(false)} />`}`;
@@ -123,7 +125,7 @@ function facts(live, links) {
 /** @param {{live: Live, links: FollowLink[], onOpen: () => void, onEnd: (id: string) => void}} props */
 function Bar({ live, links, onOpen, onEnd }) {
   const one = links.length === 1;
-  const isEnding = links.some(({ id }) => waitingEndings(live).includes(id));
+  const isEnding = live.choices.overdue.some(({ type }) => type === "link");
   const hidden = links.every(({ id }) => live.allowed?.links.get(id)?.mode === "none");
   return html`<div class="bar" id="links-on">
     <span class="who"><b>${one ? "Your link is active" : `${links.length} links are active`}</b><span>${facts(live, links)}${hidden && " · you are hidden"}${isEnding && " · waiting to end"}</span></span>
@@ -171,7 +173,8 @@ function List({ live, links, error, onCreate, onEnd, onClose }) {
 function Entry({ live, link, onEnd }) {
   const url = addressOf(live, link.id);
   return html`<li class="stack" data-link=${link.id}>
-    <span class="who"><bdi class="name">${link.name}</bdi><span class="sub">${facts(live, [link])}</span></span>
+    <span class="who"><bdi class="name">${link.name}</bdi><span class="sub">${facts(live, [link])}</span>
+      <${Unconfirmed} live=${live} about=${(/** @type {Message} */ message) => message.link === link.id} /></span>
     ${url ? html`<${Copyable} label="Link" value=${url} />` : html`<p class="sub">This browser does not have its address. To pass it on, create a new link.</p>`}
     <div class="buttons">${url && "share" in navigator && html`<button class="plain" onClick=${() => share(url)}>Share</button>`}
       <button class="danger" onClick=${() => onEnd(link.id)}>End link<span class="hidden"> ${link.name}</span></button></div></li>`;

@@ -10,8 +10,8 @@ import { socketURL } from "./config.js";
 import { welcome } from "./guest.js";
 import { isGuest, markedAsGuest } from "./guestmark.js";
 import { Handover } from "./handover.js";
-import { endBeforeConnecting, fetchAfterEndings } from "./linkendings.js";
 import { look } from "./look.js";
+import { adoptLinkEndings, forgetLinkEnding } from "./oldentries.js";
 import { paced } from "./paced.js";
 import { personalOf } from "./personal.js";
 import { Places } from "./places.js";
@@ -100,8 +100,7 @@ export class Live {
       self: true,
       allowed: true,
       ack_delay_ms: 0, // the pin and the status line follow `pending`
-      token: () => endBeforeConnecting(this).then(() => this.freshToken()),
-      fetch: fetchAfterEndings(this),
+      token: () => this.freshToken(),
       user: this.me.user || undefined, // the client cannot read it from a browser key
       name: this.me.guest ? "guest" : this.me.user, // a new guest has no ID yet
       people: !this.me.guest,
@@ -116,6 +115,7 @@ export class Live {
       client.on("pending", (n) => this.set({ pending: n })),
       client.on("choices", () => (this.saveNames(), this.choices.onChange())),
       client.on("choice", (outcome) => (this.choices.onOutcome(outcome), this.emit("choice", outcome))),
+      client.on("choice", ({ message }) => forgetLinkEnding(this.personal, message)),
       client.on("error", (e) => this.onError(e)),
       client.on("request", (r) => this.discovery.onRequest(r) || this.onRequest(r.user)),
       client.on("friend", (f) => this.onFriend(f)),
@@ -134,6 +134,7 @@ export class Live {
     ];
     client.setBackground(document.hidden);
     client.start();
+    adoptLinkEndings(this.personal, client);
   }
 
   /** Starts anew after a close that the client does not retry. */
@@ -300,6 +301,7 @@ export class Live {
   onConnected(c) {
     welcome(this.me, c);
     this.personal.assign(this.me.user);
+    adoptLinkEndings(this.personal, this.client); // an older page may be open in another tab
     this.set({ node: c.node, settings: c.config, clockAhead: this.client.serverTime() - Date.now(), radius: c.config.radius_m, readAt: Date.now() });
     this.watchFar();
     this.emit("connected", c);

@@ -101,7 +101,8 @@ export function RemainingDialog({ live, parting, links, onEndLink }) {
   };
   /** @param {FollowLink} link */
   const linkRow = ({ id, name, until }) => html`<li key=${id} data-link=${id}>
-    <span class="who"><bdi class="name">${name || "Live link"}</bdi><span class="sub">Until ${live.discovery.clock(until)}</span></span>
+    <span class="who"><bdi class="name">${name || "Live link"}</bdi><span class="sub">Until ${live.discovery.clock(until)}</span>
+      <${Unconfirmed} live=${live} about=${(/** @type {{link?: string}} */ message) => message.link === id} /></span>
     <button class="plain" onClick=${press(() => onEndLink(id))}>End link<span class="hidden"> ${name}</span></button></li>`;
   return html`<dialog ref=${dialog} id="remaining" class="stack" aria-labelledby="remaining-title" onClose=${onClose}>
     <h2 id="remaining-title" tabindex="-1" ref=${title}>Where <bdi>${parting.name}</bdi> may still see you</h2>

@@ -39,13 +39,14 @@ test("a file that deletes something on the server asks first, or has a reason no
     "friends.js": "answers or cancels a friend request, which can be sent again",
     "greetings.js": "acts for conversation.js and leave.js, which ask",
     "introductions.js": "dismisses a suggestion",
-    "linkendings.js": "ends a live link: to stop sharing takes one tap",
+    "links.js": "ends a live link: to stop sharing takes one tap",
     "offers.js": "drops the duplicate of an accepted offer",
+    "oldentries.js": "repeats what the user has chosen on an older page",
     "push.js": "turns off a switch that can be turned on again",
     "roomextend.js": "deletes the room that it has just created by accident",
     "session.js": "acts for leaving.js, which asks",
   };
-  const deleting = filesWith(/"DELETE"|\.closeGreeting\(|\.leaveStrangers\(|\b(room|act|ask|friend|stranger)\("(kick|leave|close|revoke|remove|block|decline)"/);
+  const deleting = filesWith(/"DELETE"|\.closeGreeting\(|\.endLink\(|\.leaveStrangers\(|\b(room|act|ask|friend|stranger)\("(kick|leave|close|revoke|remove|block|decline)"/);
   const asking = filesWith(/from "\.\/destructive\.js"/);
   assert.deepEqual(deleting.filter((file) => !asking.includes(file) && !(file in unasked)), []);
 });

@@ -27,6 +27,8 @@ func Protective(f *wire.Frame) bool {
 		return !f.On
 	case wire.SOS:
 		return f.On
+	case wire.Link:
+		return true
 	}
 	return false
 }

@@ -52,6 +52,7 @@ var portErrors = []struct {
 	{ports.ErrNotFriend, wire.NotFound, "", "You can introduce only your own friends; GET /v1/me lists them."},
 	{ports.ErrNoFriendship, wire.NotFound, "", "You and this user are not friends. A restriction still applies if you become friends."},
 	{ports.ErrRevealsMore, wire.Conflict, "share", "share would reveal more than the current one, which only the user can allow; omit it."},
+	{ports.ErrNoLink, wire.NotFound, "", "No such link, or it has ended; GET /v1/me/links lists the active ones."},
 	{ports.ErrRemoved, wire.Conflict, "", "One of the two users has ended this friendship. If both want it back, repeat the call with ?restore=true."},
 	{ports.ErrNotFound, wire.NotFound, "", "No such user or request."},
 	{ports.ErrConflict, wire.Conflict, "", ""},

@@ -21,7 +21,7 @@ const (
 // ChoiceBody carries a protective choice.
 type ChoiceBody struct {
 	Device string          `json:"device,omitempty" doc:"The device whose fixes an SOS is to follow; absent = the one that leads"`
-	Choice json.RawMessage `json:"choice" doc:"A WebSocket message: share (not a lasting exact), friend (remove, block), strangers (off), room (leave, position off) or sos (on)"`
+	Choice json.RawMessage `json:"choice" doc:"A WebSocket message: share (not a lasting exact), friend (remove, block), strangers (off), room (leave, position off), link (end) or sos (on)"`
 }
 
 // ChosenBody answers a choice.
@@ -114,6 +114,10 @@ func (p *publicAPI) applyChoice(ctx context.Context, device model.DeviceID, f *w
 		var friends, reachable int
 		friends, reachable, err = p.ports.SOS.PressSOS(ctx, user, device)
 		out.Friends, out.Reachable = &friends, &reachable
+	case f.Type == wire.Link && p.ports.Links == nil:
+		err = ports.ErrNoLink
+	case f.Type == wire.Link:
+		err = p.ports.Links.End(ctx, user, f.Link)
 	case f.Type == wire.Room && p.ports.Rooms == nil:
 		err = ports.ErrNoRooms
 	case f.Type == wire.Room:

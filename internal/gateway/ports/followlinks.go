@@ -2,18 +2,22 @@ package ports
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/followlink"
 	"github.com/kith-nearby/kith/presence"
 )
 
+// ErrNoLink means that the user has no active link with an id.
+var ErrNoLink = fmt.Errorf("%w: no such link", ErrNotFound)
+
 // FollowLinks manages the links by which people without an account follow a user.
 type FollowLinks interface {
 	// Create returns a new link and its URL, which has the secret. ErrTooMany.
 	Create(ctx context.Context, user presence.UserID, name string, lifetime time.Duration) (link followlink.Link, url string, err error)
 	List(ctx context.Context, user presence.UserID) ([]followlink.Link, error)
-	// End returns ErrNotFound unless the user has an active link with this id.
+	// End is a protective choice. ErrNoLink.
 	End(ctx context.Context, user presence.UserID, id string) error
 }
 

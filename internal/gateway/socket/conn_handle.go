@@ -118,6 +118,8 @@ func (c *Conn) take(f *wire.Frame) {
 		c.takeLead(f)
 	case wire.SOS:
 		c.takeSOS(f)
+	case wire.Link:
+		c.takeLink(f)
 	case wire.Strangers:
 		c.takeStrangers(f)
 	case wire.Connect:

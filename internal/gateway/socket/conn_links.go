@@ -65,6 +65,16 @@ func (c *Conn) requireState() {
 	}
 }
 
+// takeLink ends one of the user's follow links.
+func (c *Conn) takeLink(f *wire.Frame) {
+	c.call(f, func(ctx context.Context) error {
+		if c.sockets.ports.Links == nil {
+			return ports.ErrNoLink
+		}
+		return c.sockets.ports.Links.End(ctx, c.user, f.Link)
+	})
+}
+
 // takeFromViewer answers a viewer's message, unless it only concerns the connection.
 func (c *Conn) takeFromViewer(f *wire.Frame) (answered bool) {
 	refusal := wire.NewError(wire.Forbidden, "", "A follow link can only be watched.")

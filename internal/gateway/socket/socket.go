@@ -25,13 +25,14 @@ type SocketPorts struct {
 	Accounts  ports.SocketAccounts
 	Rooms     ports.Rooms // nil = there are none here
 	Readiness ports.Readiness
-	Strangers ports.Strangers // nil = they are disabled
-	Far       ports.Far       // likewise
-	Router    ports.Router    // nil = this is the only node
-	Keys      ports.Keys      // nil = only JWTs are accepted
-	Viewers   ports.Viewers   // nil = there are no follow links
-	SOS       ports.SOS       // nil = sos messages are unavailable
-	Allowed   ports.Allowed   // nil = no `allowed` frames are sent
+	Strangers ports.Strangers   // nil = they are disabled
+	Far       ports.Far         // likewise
+	Router    ports.Router      // nil = this is the only node
+	Keys      ports.Keys        // nil = only JWTs are accepted
+	Viewers   ports.Viewers     // nil = there are no follow links
+	Links     ports.FollowLinks // likewise
+	SOS       ports.SOS         // nil = sos messages are unavailable
+	Allowed   ports.Allowed     // nil = no `allowed` frames are sent
 }
 
 // Sockets takes WebSocket connections: an http.Handler for GET /v1/ws.

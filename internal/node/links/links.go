@@ -12,6 +12,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/account"
 	"github.com/kith-nearby/kith/internal/domain/followlink"
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
@@ -26,7 +27,7 @@ type Store interface {
 	CreateLink(ctx context.Context, user presence.UserID, l followlink.Link, now presence.Millis) error
 	Links(ctx context.Context, user presence.UserID, now presence.Millis) ([]followlink.Link, error)
 	WatchLink(ctx context.Context, room presence.RoomID, g store.NewGuest, now presence.Millis) (viewer, sharer model.Stay, err error)
-	CloseRoom(ctx context.Context, id presence.RoomID, by presence.UserID, now presence.Millis) (model.RoomKey, error)
+	EndLink(ctx context.Context, user presence.UserID, id string, now presence.Millis) error
 }
 
 // Service implements ports.FollowLinks and ports.Viewers.
@@ -68,12 +69,16 @@ func (s Service) List(ctx context.Context, user presence.UserID) ([]followlink.L
 // End implements ports.FollowLinks.
 func (s Service) End(ctx context.Context, user presence.UserID, id string) error {
 	if _, err := presence.ParseRoomID(id); err != nil {
-		return ports.ErrNotFound
+		return ports.ErrNoLink
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeTimeout)
 	defer cancel()
-	_, err := s.Store.CloseRoom(ctx, followlink.Room(id), user, s.now())
-	if err == nil {
+	err := s.Store.EndLink(ctx, user, id, s.now())
+	if errors.Is(err, store.ErrNotFound) {
+		return ports.ErrNoLink
+	}
+	// Fixes follow the answer, so the user's actor must know by then, also if another node has ended the link.
+	if err == nil || errors.Is(err, fence.ErrRepeated) {
 		err = s.Sync(ctx)
 	}
 	return account.GatewayError(err)

@@ -24,6 +24,7 @@ part 'src/fallback.dart';
 part 'src/fix.dart';
 part 'src/greetings.dart';
 part 'src/json.dart';
+part 'src/link_route.dart';
 part 'src/lock.dart';
 part 'src/model.dart';
 part 'src/outbox.dart';

@@ -153,6 +153,7 @@ final class _Driver {
       ('friend', 'block', final String id) => client.blockStranger(id),
       ('friend', final String op, _) => client.friend(FriendAction.values.byName(op), user!),
       ('sos', _, _) => on ? client.startSos() : client.endSos(),
+      ('link', 'end', _) => client.endLink(message['link'] as String),
       ('strangers', _, _) =>
         on
             ? client.meetStrangers(pool: message['pool'] as String?, linger: message['linger'] as bool?)

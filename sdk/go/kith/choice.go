@@ -9,7 +9,7 @@ import (
 )
 
 // Choice is a protective choice: a share other than exact without an end, a block, a removal,
-// leaving strangers or a room, hiding the position in a room, or the start of an SOS.
+// leaving strangers or a room, hiding the position in a room, the end of a follow link, or the start of an SOS.
 type Choice struct {
 	Message map[string]any // the command as docs/asyncapi.yaml describes it, with times as the program gave them
 	Made    int64          // unix milliseconds by the device's clock
@@ -38,7 +38,7 @@ type choice struct {
 // isChoice reports whether a command is ordered by its key and age.
 func isChoice(frame map[string]any) bool {
 	switch op := frame["op"]; frame["type"] {
-	case "share", "friend", "strangers", "sos":
+	case "share", "friend", "strangers", "sos", "link":
 		return true
 	case "room":
 		return op == "leave" || op == "position" || op == "join"
@@ -78,6 +78,8 @@ func (ch *choice) protective() bool {
 		return m["op"] == "remove" || m["op"] == "block"
 	case "sos":
 		return m["on"] == true
+	case "link":
+		return true
 	case "room":
 		return m["op"] == "leave" || m["op"] == "position" && m["on"] == false
 	}

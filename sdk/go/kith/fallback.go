@@ -118,19 +118,34 @@ func (c *Client) postOutbox(ctx context.Context) (err error) {
 
 func (c *Client) postChoice(ctx context.Context, token string) error {
 	ch := c.outbox.waiting[0]
-	got, err := c.exchange(ctx, answerTimeout, token, http.MethodPost, "me/choices",
-		map[string]any{"device": c.opt.Device, "choice": ch.dated(c.now(), c.ahead)})
+	refusal, err := c.exchangeChoice(ctx, token, ch)
 	switch {
 	case err != nil || !c.outbox.holds(ch.n): // it may have been cancelled or replaced
 		return err
-	case got.Refused != nil:
-		err = decode(encode(got.Refused), func(e ServerError) { c.remove(0, "refused", answer{err: &e}) })
+	case refusal != nil:
+		c.remove(0, "refused", answer{err: refusal})
 	default:
 		c.fallback.sos = c.fallback.sos || ch.isSOS()
 		c.choiceAnswered(answer{})
 	}
 	c.unlocked(c.notify)
-	return err
+	return nil
+}
+
+// exchangeChoice sends a choice, and returns the server's refusal, if any. After an error, the choice must be sent again.
+func (c *Client) exchangeChoice(ctx context.Context, token string, ch *choice) (refusal *ServerError, err error) {
+	got, err := c.exchange(ctx, answerTimeout, token, http.MethodPost, "me/choices",
+		map[string]any{"device": c.opt.Device, "choice": ch.dated(c.now(), c.ahead)})
+	if err != nil || got.Refused == nil {
+		return nil, err
+	}
+	if err := decode(encode(got.Refused), func(e ServerError) { refusal = &e }); err != nil {
+		return nil, err
+	}
+	if c.needsLinkRoute(ch, refusal) {
+		return c.deleteLink(ctx, token, ch)
+	}
+	return refusal, nil
 }
 
 // postFix sends the newest fix. It stays pending, so that the socket sends the backlog in order.

@@ -167,6 +167,8 @@ func (c *Client) choiceAnswered(a answer) {
 	case !refused:
 		delete(c.rooms, ch.leaves())
 		c.remove(0, "confirmed", a)
+	case c.needsLinkRoute(ch, refusal):
+		c.startLinkRoute(ch)
 	case refusal.Temporary:
 		ch.answer(answer{err: kept(a.err)})
 		o.retry = min(max(2*o.retry, firstRetry), longestRetry)

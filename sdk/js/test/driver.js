@@ -62,6 +62,8 @@ function call(client, { type, op, for_ms, ...fields }) {
       return fields.on ? client.meetStrangers(fields) : client.leaveStrangers();
     case "sos":
       return client.sos(fields.on);
+    case "link":
+      return client.endLink(fields.link);
     case "room":
       return client.room(op, fields);
   }

@@ -260,3 +260,28 @@ test("C8: after the clock was set, a waiting choice has the more protective time
     assert.deepEqual([none.until, area.until, none.age_ms], [until + Math.max(-set, 0), until + Math.min(-set, 0), set > 0 ? 250 : 0]);
   }
 });
+
+test("the end of a link is stored once, however often the application starts and repeats it", async () => {
+  const storage = testStorage();
+  for (let starts = 0; starts < 3; starts++) {
+    const w = alice({ storage });
+    w.client.start();
+    for (const id of ["a", "b"]) follow(w.client.endLink(id));
+    await w.clock.pass(1000);
+    assert.deepEqual(w.client.choices.map(({ message }) => message.link), ["a", "b"]);
+    await w.client.close();
+  }
+});
+
+test("if the node lacks the message for a link, only an id goes into the path of the route", async () => {
+  /** @type {string[]} */
+  const urls = [];
+  const w = await online({ fetch: async (/** @type {string} */ url) => (urls.push(url), { ok: true }) });
+  for (const [link, code] of [["..", "not_found"], ["0a", "ok"]]) {
+    const call = follow(w.client.endLink(link));
+    w.ws.say({ type: "error", code: "unknown_type", id: sent(w)[0].id });
+    await w.clock.pass(1);
+    assert.equal(call.code, code);
+  }
+  assert.deepEqual(urls, ["http://kith.test/v1/me/links/0a"]);
+});

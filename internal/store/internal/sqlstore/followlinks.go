@@ -48,6 +48,28 @@ func (db *DB) Links(ctx context.Context, user presence.UserID, now presence.Mill
 	return all, err
 }
 
+// EndLink ends a user's follow link, as a protective choice. ErrNotFound, fence.ErrRepeated.
+func (db *DB) EndLink(ctx context.Context, user presence.UserID, id string, now presence.Millis) error {
+	room := followlink.Room(id)
+	c := choice{caller: ctx, user: user, topic: linkTopic, room: room, protective: true}
+	owners := ofUsers(user).searching("SELECT 0, id FROM room WHERE public = ?1", string(room))
+	return db.change(c.context(), owners, func(ctx context.Context, tx Tx) error {
+		// This comes first, because a repeat no longer finds the room.
+		if err := c.decide(ctx, tx); err != nil {
+			return err
+		}
+		r := roomTx{ctx: ctx, tx: tx}
+		if err := r.lock("public = ?1", string(room), now); err != nil {
+			return err
+		}
+		if r.room.Owner != user {
+			return store.ErrNotFound
+		}
+		logChange(tx, store.Change{RoomClosed: r.room.Key})
+		return r.remove(r.key())
+	})
+}
+
 // WatchLink admits a viewer, and returns the viewer's stay and the sharer's. With a room, g is a new
 // viewer. Without one, it is the viewer who has g.Token. ErrInvite, ErrNoSeat.
 func (db *DB) WatchLink(ctx context.Context, room presence.RoomID, g store.NewGuest, now presence.Millis) (viewer, sharer model.Stay, err error) {

@@ -38,6 +38,7 @@ const (
 	blockTopic     topic = "block"
 	stayTopic      topic = "stay"
 	positionTopic  topic = "position"
+	linkTopic      topic = "link"
 )
 
 // choice is a user's command about one subject: a topic, with another user or a room if it needs one.

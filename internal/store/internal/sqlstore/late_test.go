@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/domain/followlink"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/model"
 	"github.com/kith-nearby/kith/internal/store"
@@ -255,5 +256,27 @@ func TestChoicesInUnknownOrder_TheMoreProtectiveWins(t *testing.T) {
 				require.Equal(t, max(a.Mode, b.Mode), is.All.Mode, "%+v, %+v: %v", a, b, refusal)
 			}
 		}
+	})
+}
+
+func TestLateChoice_EndsALinkOnce(t *testing.T) {
+	onBoth(t, func(t *testing.T, c *cleanup) {
+		u, db := c.chooser(), c.db.(interface {
+			CreateLink(context.Context, presence.UserID, followlink.Link, presence.Millis) error
+			EndLink(context.Context, presence.UserID, string, presence.Millis) error
+		})
+		links := func() int { return c.count("room WHERE public LIKE 'link:%'") }
+		for _, id := range []string{"a", "b"} {
+			require.NoError(t, db.CreateLink(t.Context(), u.me, followlink.Link{ID: id, Until: 9}, 1))
+		}
+		require.ErrorIs(t, db.EndLink(c.stated(1, "k#1", 0, true), u.friend, "a", 1), store.ErrNotFound)
+		require.ErrorIs(t, db.EndLink(c.stated(1, "k#1", 0, true), u.friend, "a", 1), store.ErrNotFound, "a refusal is not recorded")
+		require.Equal(t, 2, links())
+
+		require.NoError(t, db.EndLink(c.stated(1, "k#1", 60, false), u.me, "a", 1))
+		require.ErrorIs(t, db.EndLink(c.stated(2, "k#1", 61, false), u.me, "a", 1), fence.ErrRepeated)
+		require.ErrorIs(t, db.EndLink(c.stated(2, "k#2", 0, true), u.me, "a", 1), store.ErrNotFound)
+		require.NoError(t, db.EndLink(c.commandAt(3, true), u.me, "b", 1), "the fence lets it pass")
+		require.Zero(t, links())
 	})
 }

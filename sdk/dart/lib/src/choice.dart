@@ -31,7 +31,7 @@ final class ChoiceSettled extends ChoiceEvent {
 
 /// Whether the server orders [message] among the user's choices.
 bool _isChoice(_Json message) => switch (message['type']) {
-  'share' || 'friend' || 'strangers' || 'sos' => true,
+  'share' || 'friend' || 'strangers' || 'sos' || 'link' => true,
   'room' => const {'join', 'leave', 'position'}.contains(message['op']),
   _ => false,
 };
@@ -41,7 +41,7 @@ bool _isProtective(_Json message) => switch (message) {
   {'type': 'share'} => message['mode'] != 'exact' || message['until'] != null,
   {'type': 'friend', 'op': 'remove' || 'block'} || {'type': 'room', 'op': 'leave'} => true,
   {'type': 'strangers', 'on': false} || {'type': 'room', 'op': 'position', 'on': false} => true,
-  {'type': 'sos', 'on': true} => true,
+  {'type': 'sos', 'on': true} || {'type': 'link', 'op': 'end'} => true,
   _ => false,
 };
 

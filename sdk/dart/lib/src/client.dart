@@ -273,7 +273,8 @@ final class KithClient {
   /// Lists the active follow links, oldest first.
   Future<List<FollowLink>> links() async => (await _api.call('GET', ['links'])).objects('links', _followLink);
 
-  Future<void> endLink(String id) async => _api.call('DELETE', ['links', id]);
+  /// Ends a follow link, as a protective choice. If it has ended already, that is refused with `not_found`.
+  Future<void> endLink(String id) async => _session.request({'type': 'link', 'op': 'end', 'link': id});
 
   /// Lists the user's places, and those that friends offer.
   Future<({List<Place> places, List<Place> offers})> places() async {

@@ -106,8 +106,11 @@ final class _Fallback {
     if (!entry.isSos) _session.requests.failBefore(entry.order);
     final choice = entry.encode(_session.clock, atOnce: false, awaited: entry.calls.isNotEmpty);
     final answer = await _call(attempt, ['me', 'choices'], body: {'choice': choice});
+    var error = answer['refused'] == null ? null : _Upload._refusal(answer.get('refused'));
+    if (_needsLinkRoute(entry, error)) {
+      error = await _endByRoute(entry, _session.env, _session.url, _token, _session.waits.answer);
+    }
     if (!_choices.contains(entry)) return; // it was cancelled or replaced
-    final error = answer['refused'] == null ? null : _Upload._refusal(answer.get('refused'));
     if (_session.user case final user? when entry.isSos && error == null) {
       following = true;
       _client._account.setCall(

@@ -98,6 +98,11 @@ final class _Outbox {
     } on KithException catch (thrown) {
       error = thrown;
     }
+    final isGuest = _session._source == null;
+    if (_needsLinkRoute(entry, error) && !isGuest) {
+      error = await _answerByRoute(entry);
+      answer = {};
+    }
     _sending = entry.inFlight = false;
     if (error != null && error.temporary) {
       _fail(entry, _stillWaiting(error));
@@ -107,6 +112,15 @@ final class _Outbox {
       if (_list.all.contains(entry)) _settle(entry, outcome, answer: answer, error: error);
     }
     _onProgress();
+  }
+
+  /// Returns the error that stands for the socket's answer, if any.
+  Future<KithException?> _answerByRoute(_Command entry) async {
+    try {
+      return await _endByRoute(entry, _session.env, _session.url, _session.token ?? '', _session.waits.answer);
+    } on KithException catch (cause) {
+      return KithException('unavailable', 'The link could not be ended yet.', temporary: true, cause: cause);
+    }
   }
 
   void _retry(_Connection connection, KithException error) {

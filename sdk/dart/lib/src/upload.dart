@@ -121,7 +121,8 @@ final class _Upload {
   Future<void> _sendChoice(_Command entry) async {
     final answer = await _post(['me', 'choices'], {'choice': entry.encode(clock, atOnce: false, awaited: false)});
     if (answer == null) return;
-    final refusal = answer['refused'] == null ? null : _refusal(answer.get('refused'));
+    var refusal = answer['refused'] == null ? null : _refusal(answer.get('refused'));
+    if (_needsLinkRoute(entry, refusal)) refusal = await _endByRoute(entry, _env, _url, _token!, _left);
     store.choices.remove(entry);
     settled.add(
       ChoiceSettled(entry.choice, refusal == null ? ChoiceOutcome.confirmed : ChoiceOutcome.refused, refusal),
