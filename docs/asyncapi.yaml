@@ -726,6 +726,7 @@ components:
       description: |
         A slow client gets the latest state of each friend, never a backlog. A large change is split into several
         frames. If it replaces the view, only its first frame has `full: true`.
+        A report that leaves the user without a position, such as an outdated fix, is answered by an empty view.
       examples:
         - payload: {"type": "friends", "v": 2, "full": false, "near": [{"user": "bob", "lat": 51.5, "lng": -0.12, "ts": 1799999990000, "acc": 12, "state": "live", "precision": "exact", "distance_m": 594, "bearing_deg": 90, "entered": true}], "gone": [{"user": "carol", "reason": "away"}]}
       payload:

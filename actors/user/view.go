@@ -172,6 +172,7 @@ func (t *turn) onSetView(m *protocol.SetView) {
 	if t.position != nil && !t.settling() {
 		t.pushFull(m.Conn)
 	}
+	t.emptyView(m.Conn)
 	for _, in := range slices.Clone(t.rooms()) {
 		if !in.left {
 			t.onJoin(&protocol.Join{Stay: in.stay, Conn: m.Conn})

@@ -156,7 +156,9 @@ func TestLink_EndingIsAProtectiveChoice(t *testing.T) {
 		}
 		for _, choose := range []func(msg) any{overSocket, overHTTP} {
 			l := ann.createLink(nil)
-			end := func(key string) msg { return msg{"type": "link", "op": "end", "link": l.ID, "key": key, "age_ms": 60_000} }
+			end := func(key string) msg {
+				return msg{"type": "link", "op": "end", "link": l.ID, "key": key, "age_ms": 60_000}
+			}
 			viewer := tw.anonymous().follows(l, 52.5)
 			require.Equal(t, "forbidden", viewer.request(end("v#1"))["code"])
 			require.Equal(t, "not_found", tw.user("bob").request(end("b#1"))["code"])

@@ -13,6 +13,10 @@ const settleMs = 1000;
 const cachedMs = 60_000;
 /** A browser that has not replaced a cached fix after this long is at rest. */
 const replaceMs = 5000;
+/** The server has this long to show a cached fix after the still that confirms it. */
+const answerMs = 2000;
+/** A position that is this close to a fix, or within its accuracy, stands for that fix; metres. */
+const sameSpotM = 50;
 /** The server shows the strangers of a new cell after a second report, at least 5 s after the first. */
 const confirmCellMs = 6000;
 const newFix = { enableHighAccuracy: true, maximumAge: 0, timeout: 20_000 };
@@ -32,13 +36,16 @@ export class Pin {
     this.yielded = false; // another tab has the connection
     this.fix = null; // the newest of this tab, while it reports
     this.lastSent = -Infinity;
+    this.unlocated = false; // the server's last word was that it has no position
+    this.dated = null; // {timestamp, ts}: the browser's time of the last fix, and the time with which it was reported
+    this.datedBefore = live.personal.get("tracking") && live.personal.get("dated"); // the same of the previous page
     this.listeners = new Set();
     this.offs = [live.on("connected", () => this.onConnected()), live.on("self", (p) => this.onSelf(p)), live.on("change", () => this.settle())];
     this.offs.push(live.on("change", () => this.confirmCell()), () => clearTimeout(this.cellTimer));
     this.offs.push(live.on("withheld", () => this.repeat()));
     this.offs.push(live.on("change", () => this.onHandover()), live.personal.watch(() => this.onStored()));
     // A hidden page gets no fixes, so it cannot tell whether the device moves.
-    const onVisibility = () => this.following && (document.hidden ? this.pauseStills() : this.measure());
+    const onVisibility = () => this.following && (document.hidden ? this.onHidden() : this.measure());
     document.addEventListener("visibilitychange", onVisibility);
     this.offs.push(() => document.removeEventListener("visibilitychange", onVisibility));
     this.resume();
@@ -80,6 +87,12 @@ export class Pin {
     this.resume();
   }
 
+  /** A page is also hidden before it ends. The next one may get the same fix from the browser's cache. */
+  onHidden() {
+    this.pauseStills();
+    if (this.dated) this.live.personal.set("dated", this.dated);
+  }
+
   /** Another tab may have started or stopped tracking. */
   onStored() {
     if (this.following === Boolean(this.live.personal.get("tracking"))) return;
@@ -119,6 +132,7 @@ export class Pin {
   }
 
   onSelf(position) {
+    this.unlocated = !position;
     if (!position && this.fix && this.at) return; // the node has restarted, and is being told
     const [first, before] = [this.server === undefined, this.at];
     this.server = position;
@@ -229,8 +243,12 @@ export class Pin {
     clearTimeout(this.later);
     this.later = null;
     this.lastSent = performance.now();
-    this.live.client.fix(this.fix);
-    if (this.following && (document.hidden || this.fix.ts)) this.live.client.pauseStills();
+    if (!this.following) return void this.live.client.fix(this.fix);
+    const ts = this.fix.ts ?? Date.now();
+    this.dated = { timestamp: this.last.timestamp, ts };
+    this.live.client.fix({ ...this.fix, ts });
+    if (document.hidden) this.onHidden();
+    else if (this.fix.ts) this.live.client.pauseStills();
   }
 
   /** Follows the browser's geolocation, also after a reload. Resolves to "" or to what is in the way. */
@@ -273,14 +291,39 @@ export class Pin {
     const { client } = this.live;
     const measured = `${timestamp} ${coords.latitude} ${coords.longitude}`; // a browser may deliver one twice
     const repeats = this.last?.measured === measured && this.last.client === client;
-    this.last = { measured, client };
-    if (first && (repeats || isCached(timestamp))) {
-      if (!repeats) this.report({ ...fixOf(coords), ts: timestamp });
-      this.confirming = setTimeout(() => document.hidden || this.otherDeviceLeads || client.still(), replaceMs);
+    // The server knows a fix by its time. With another, a repeat would be outdated, or a new point of the track.
+    const reportedAs = this.datedBefore?.timestamp === timestamp ? this.datedBefore.ts : undefined;
+    this.datedBefore = null;
+    this.last = { measured, client, timestamp };
+    const isOld = repeats || reportedAs !== undefined || isCached(timestamp);
+    if (first && isOld) {
+      if (!repeats) this.report({ ...fixOf(coords), ts: reportedAs ?? timestamp });
+      this.confirming = setTimeout(() => this.confirmCached(), replaceMs);
     } else if (!repeats) {
       clearTimeout(this.confirming);
       this.report(fixOf(coords));
     }
+  }
+
+  /** The browser has not replaced its cached fix, so the device is still there. */
+  confirmCached() {
+    const yields = this.otherDeviceLeads && !this.unlocated;
+    if (document.hidden || yields) return;
+    this.live.client.still();
+    this.confirming = setTimeout(() => this.reportIfIgnored(), answerMs);
+  }
+
+  /** The server ignores a fix that is older than this device's last one, even if it no longer has that. */
+  reportIfIgnored() {
+    const { state, pending } = this.live.client;
+    const isAnswered = state === "open" && pending === 0;
+    if (isAnswered && this.fixIsIgnored) this.report({ ...this.fix, ts: undefined });
+  }
+
+  get fixIsIgnored() {
+    if (this.unlocated || this.stale) return true;
+    if (!this.server?.this_device) return false;
+    return distance(this.server, this.fix) > Math.max(this.fix.acc || 0, sameSpotM);
   }
 
   pauseStills() {
