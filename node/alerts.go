@@ -15,7 +15,7 @@ import (
 // openRecorder precedes the actors, so that it stores their last observations when the node stops.
 func (n *Node) openRecorder(context.Context) (closer, error) {
 	n.alerts.Recorder = alerts.NewRecorder(alerts.Config{
-		Store: n.store, Now: n.now, Log: n.log, Postgres: n.cfg.Store.Postgres(), KeepArrivals: n.cfg.Presence.KeepArrivals,
+		Store: n.store, Now: n.now, Log: n.log, Postgres: n.cfg.Store.Postgres(), KeepArrivals: n.cfg.Presence.KeepArrivals, Grace: n.cfg.Presence.OfflineGrace,
 		Rules: store.AlertRules{Mutual: n.cfg.Presence.Mutual, Push: n.pushPort() != nil, MaxWaiting: webhook.MaxWaiting},
 		Stored: func(ctx context.Context) {
 			n.common.Webhooks.Wake()

@@ -72,3 +72,23 @@ func TestSOS_OfAUserWhoHidesFromEveryoneArrivesWithoutAPosition(t *testing.T) {
 	bob.has(`[data-sos="alice"] a`, "Directions")
 	alice.has("#my-sos .buttons", "Send again")
 }
+
+func TestSOS_AHideFromOneFriendSaysWhatHeKeeps(t *testing.T) {
+	t.Parallel()
+	n := serve(t, "presence.offline_grace=2s")
+	n.befriend("alice", "bob")
+	b := openBrowser(t, n.url)
+	bob := b.signIn(n.url, "bob")
+	bob.until("is connected", connected)
+	alice := b.signIn(n.url, "alice", phone)
+	alice.until("is connected", connected)
+	n.report("alice", fix{Lat: homeLat, Lng: homeLng, Acc: 10, Seq: 1})
+	n.as("alice", http.MethodPost, "/v1/me/sos", nil)
+	bob.has(`[data-sos="alice"] a`, "Directions")
+
+	n.as("alice", http.MethodPost, "/v1/me/choices", map[string]any{"choice": map[string]string{"type": "share", "mode": "none", "user": "bob"}})
+	bob.has(`[data-sos="alice"]`, "No location is known")
+	alice.has("#my-sos", "If bob got your SOS before you hid from them")
+	require.NotContains(t, eval[string](alice, `document.querySelector("#my-sos").textContent`), "Nobody can see it")
+	alice.review("sos-hidden-from-one")
+}

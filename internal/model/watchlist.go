@@ -79,6 +79,7 @@ type Observation struct {
 	Waiting   *presence.Position // of SOSAlert: a jump or a rough fix that waits to replace Fix; nil = none
 	Device    DeviceID           // of an SOSAlert that is On: its sender; "" = not known
 	Repeat    bool               // of SOSAlert: friends who were told before are told again
+	Withdraws bool               // of SOSAlert: friends from whom the user hides lose the position that they were told
 }
 
 // Format prints o without positions, whatever the verb.

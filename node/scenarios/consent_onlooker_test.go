@@ -114,7 +114,7 @@ func (o *onlooker) read(c *cast) map[gain]string {
 			absent := decodeAs[[]mapEntry](c.t, "["+strings.Trim(string(f.Absent), "[]")+"]")
 			update(o.inRoom, slices.Concat(f.Peers, []mapEntry{f.Peer}, absent)...)
 		case "sos":
-			// The call itself also reaches a friend while she hides from everyone.
+			// While she hides, the call itself can still reach a friend.
 			mayLackPosition := c.row.keepsSOS && f.Lat == 0
 			if f.User == kim && f.On && !mayLackPosition {
 				told[runningSOS] = text

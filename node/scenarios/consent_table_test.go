@@ -95,8 +95,8 @@ var endingRows = []endingRow{
 	}},
 	{name: "Declines his greeting", bond: greeterOfKim, cells: "- - - - - - - - - 1 1 1 1", end: (*cast).closeGreetings},
 	{name: "Withdraws her greeting", bond: greetedByKim, cells: "- - - - - - - - - 1 1 1 1", end: (*cast).closeGreetings},
-	{name: "Lets a timed share with a friend end", bond: friendForAWhile, cells: "- - - - - - - - 2 1 - - 1", hides: true, end: byTheClock},
-	{name: "Hides from him", bond: matchForGood, cells: "- - - - - - - - 2 1 - - 1", hides: true, end: func(c *cast) {
+	{name: "Lets a timed share with a friend end", bond: friendForAWhile, cells: "- - - - - - - - 2 1 - - 1", hides: true, keepsSOS: true, end: byTheClock},
+	{name: "Hides from him", bond: matchForGood, cells: "- - - - - - - - 2 1 - - 1", hides: true, keepsSOS: true, end: func(c *cast) {
 		c.chooseAbout(msg{"type": "share", "mode": "none"}, c.max, c.fay)
 	}},
 	{name: "Hides from everyone", bond: matchForGood, cells: "- - - - - - - - 2 - - - -", hides: true, keepsSOS: true, end: func(c *cast) {

@@ -99,15 +99,29 @@ func TestSOS_IsNotStartedByARequestThatMayMeanToEndIt(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		e := newEmergency(tw)
 		ann := e.as("ann", 0)
-		for _, body := range []msg{{"off": true}, {"On": false}, {"active": false, "device": "phone"}} {
+		for _, body := range []msg{
+			{"off": true},
+			{"On": false},
+			{"active": false, "device": "phone"},
+			{"off": 1},
+			{"off": "yes"},
+			{"ON": 0},
+			{"enabled": 0},
+			{"action": "Stop"},
+			{"alarm": "false"},
+		} {
 			require.Contains(t, ann.expect(http.StatusBadRequest, "POST /v1/me/sos", body), `{\"on\":false}`)
+		}
+		for _, query := range []string{"?on=false", "?on=0", "?off", "?state=off"} {
+			ann.expect(http.StatusBadRequest, "POST /v1/me/sos"+query, nil)
 		}
 		e.wait(time.Second)
 		require.Empty(t, e.ben.all("sos"))
 
-		for _, body := range []msg{{"message": "help"}, {"on": nil}, {"on": true, "silent": false}} {
+		for _, body := range []msg{{"message": "help"}, {"on": nil}, {"on": true, "silent": false}, {"speed": 0, "battery": 1}} {
 			require.Contains(t, ann.ok(http.MethodPost, "/v1/me/sos", body), `"on":true`)
 		}
+		require.Contains(t, ann.ok(http.MethodPost, "/v1/me/sos?on=true&from=watch", nil), `"on":true`)
 	})
 }
 

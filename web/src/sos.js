@@ -1,6 +1,6 @@
 // SOS: the button, the sender's banner, and the banners and markers of friends who need help.
 import L from "leaflet";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { Dialog, useRequest } from "./controls.js";
 import { timeText } from "./days.js";
 import { metres, nearestCopy } from "./geo.js";
@@ -38,7 +38,27 @@ export function useSOS(live, pin) {
   useEffect(() => live.on("choice", (/** @type {{message: {type: string}, answer?: typeof told}} */ { message, answer }) => message.type === "sos" && setTold(answer ?? null)), []);
   useEffect(() => void (on || setTold(null)), [on]);
   useEffect(() => setTold(null), [isAlone(live)]); // the server also tells friends with whom the user shares later
-  return { on, told, unhide };
+  return { on, told, unhide, hiddenSince: useHiddenSince(live, on) };
+}
+
+/** When this page first saw each hide from a friend; Infinity if that was during an SOS. @param {Live} live @param {boolean} on */
+function useHiddenSince(live, on) {
+  const since = useRef(/** @type {Map<string, number>} */ (new Map()));
+  const { friends } = live.client.me;
+  return useMemo(() => {
+    const hidden = [...(friends ?? [])].filter(([, { share }]) => share?.mode === "none");
+    since.current = new Map(hidden.map(([user]) => [user, since.current.get(user) ?? (on ? Infinity : live.now())]));
+    return since.current;
+  }, [friends]);
+}
+
+/** What is left to friends who may have got the SOS before a hide, or "". @param {Live} live @param {Map<string, number>} hiddenSince */
+function keptText(live, hiddenSince) {
+  const began = live.client.sosCalls.get(live.me.user)?.since ?? 0;
+  const names = [...hiddenSince].filter(([, since]) => since > began).map(([user]) => live.nameOf(user));
+  if (names.length === 0) return "";
+  const who = names.length > 3 ? "a friend" : names.join(" or ");
+  return `If ${who} got your SOS before you hid from them, they may still see that you need help, but lose your location shortly after.`;
 }
 
 /** What "Show my location" does. @param {Live} live @param {import("./unhide.js").Hide[]} hides */
@@ -121,7 +141,7 @@ function Waiting({ live }) {
 }
 
 /** @param {{live: Live, sos: Sender}} props */
-function Own({ live, sos: { told, unhide } }) {
+function Own({ live, sos: { told, unhide, hiddenSince } }) {
   const { busy, error, run } = useRequest();
   const seen = live.client.sosCalls.get(live.me.user)?.seen?.map((user) => live.nameOf(user));
   const alone = told ? told.friends === 0 : isAlone(live);
@@ -132,11 +152,14 @@ function Own({ live, sos: { told, unhide } }) {
     unhide.cancel();
     run(() => live.awake().sos(false));
   };
+  const kept = keptText(live, hiddenSince);
   const audience = sending ? "Your friends may not know yet. Keep this page open."
+    : alone && kept ? "It reaches no friend now, because you do not share your location with any."
     : alone ? "Nobody can see it, because you do not share your location with any friend."
     : seen ? `Seen by ${seen.join(", ")}.` : `${told ? reachText(told) : "Friends you share with can see it."} Nobody has seen it yet.`;
   return html`<div class="banner sos" id="my-sos">
     <p role="alert"><b>Your SOS is on.</b> ${audience} ${disclaimer}</p>
+    ${kept && html`<p>${kept}</p>`}
     ${unlocated && html`<p role="alert"><b>${unhide.pending ? "Your location is not sent yet. Keep this page open." : "Your friends do not get your location, because you are hidden."}</b></p>`}
     ${live.choices.overdue.some(isSOS) && html`<p role="alert"><b>Your repeated SOS has not been delivered.</b> Call for help in another way.</p>`}
     ${error && html`<p role="alert"><b>It could not be ended.</b> ${error}</p>`}

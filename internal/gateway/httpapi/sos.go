@@ -40,17 +40,6 @@ func (b *SOSChangeBody) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// ambiguous reports whether the body has a switch such as "off" in place of "on". It may be meant
-// to end the SOS. Other unknown fields are ignored, because no SOS is refused without need.
-func (b *SOSChangeBody) ambiguous() bool {
-	for _, value := range b.unknown {
-		if _, isSwitch := value.(bool); isSwitch {
-			return b.On == nil
-		}
-	}
-	return false
-}
-
 // SOSBody is the state of the caller's SOS.
 type SOSBody struct {
 	On        bool `json:"on"`
@@ -80,11 +69,11 @@ func (p *publicAPI) registerSOS() {
 	})
 }
 
-func (p *publicAPI) setSOS(ctx context.Context, in *struct{ Body *SOSChangeBody }) (*struct{ Body SOSBody }, error) {
+func (p *publicAPI) setSOS(ctx context.Context, in *sosInput) (*struct{ Body SOSBody }, error) {
 	who, on := callerOf(ctx), in.Body == nil || in.Body.On == nil || *in.Body.On
 	change := cmp.Or(in.Body, &SOSChangeBody{})
-	if change.ambiguous() {
-		return nil, edge.BadField("on", `the body has an unknown switch, but no field on; send {"on":true} to start the SOS, or {"on":false} to end it`)
+	if in.ambiguous() {
+		return nil, edge.BadField("on", `the request has an unknown switch, but its body has no field on; send {"on":true} to start the SOS, or {"on":false} to end it`)
 	}
 	device, err := optionalDevice(change.Device)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -34,6 +35,8 @@ type Config struct {
 	Postgres bool
 	// KeepArrivals is how long arrivals and departures can be listed; 0 = they are not stored.
 	KeepArrivals time.Duration
+	// Grace is how long a hide looks like a closed app.
+	Grace time.Duration
 	// Stored is called after alerts may have been queued, to hasten their delivery.
 	Stored func(context.Context)
 	// StoredSOS is called before Stored, if an SOS has begun, moved or ended. It must not block.
@@ -57,6 +60,8 @@ type Recorder struct {
 
 	c       Config
 	counter *prometheus.CounterVec
+
+	withdrawals atomic.Int64 // that wait for the end of a grace period
 }
 
 // NewRecorder returns a Recorder that writes while the jobs of its Queues run.
@@ -109,6 +114,9 @@ func (r *Recorder) Connect(services *host.Services) {
 func (r *Recorder) Changed(c *store.Change) {
 	for _, o := range Consequences(c) {
 		r.add(o)
+	}
+	if c.Share != nil {
+		r.withdrawAfterGrace(c.Share)
 	}
 }
 

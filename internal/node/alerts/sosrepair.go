@@ -77,6 +77,9 @@ func (s Service) repair(ctx context.Context, everyone bool) error {
 	if err != nil || len(senders) == 0 {
 		return err
 	}
+	for _, id := range senders {
+		s.add(withdrawal(id))
+	}
 	// A node that does not answer may be dead. If it has the user's actor, the store keeps the later position.
 	running, _, err := s.InspectAll(ctx, senders)
 	if err != nil {

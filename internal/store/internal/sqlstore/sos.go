@@ -21,7 +21,16 @@ type sosRow struct {
 	fix, cell, viewers, seenBy string
 }
 
-// told returns the friends who know of the SOS, with their share when it was last spread, or withoutPosition.
+// keepsPosition is stored for a friend from whom the sender hides, and who still has the position from
+// before the hide. Release 0.12 reads it as a share that has changed.
+const keepsPosition = withoutPosition + 1
+
+// hasPosition reports whether a friend who is stored with this mode may have a position of the SOS.
+func hasPosition(told presence.Mode) bool {
+	return told == presence.Exact || told == presence.Area || told == keepsPosition
+}
+
+// told returns the friends who know of the SOS, with their share when it was last spread, withoutPosition or keepsPosition.
 func (s *sosRow) told() (modes map[presence.UserID]presence.Mode) {
 	_ = json.Unmarshal([]byte(s.viewers), &modes) // a new SOS has none
 	return modes
@@ -229,6 +238,13 @@ func (tx *alertTx) spreadSOS(a *audience, o *model.Observation, was sosRow, agai
 			told[id] = mode
 		}
 		if mode == presence.None {
+			switch {
+			case !knew || !hasPosition(last):
+			case o.Withdraws:
+				unlocated = append(unlocated, id)
+			default: // a frame would reveal the hide before its grace period has ended
+				told[id] = keepsPosition
+			}
 			continue
 		}
 		if !knew || again {
