@@ -111,3 +111,35 @@ func TestHistory_ARepeatedPointOfATrackingAppStaysDeleted(t *testing.T) {
 		require.Empty(t, anna.history())
 	})
 }
+
+func TestHistory_ARepeatedFixStaysDeleted(t *testing.T) {
+	for name, c := range map[string]struct {
+		ahead time.Duration
+		seq   int // of the repeat
+	}{
+		"a cached fix under a new seq": {0, 2},
+		"a fix that is dated ahead":    {20 * time.Second, 1},
+		"both":                         {20 * time.Second, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onOneNode(t, func(t *testing.T, tw *town) {
+				phone, taken := tw.start(defaultPresence).user("anna"), tw.now.now().Add(c.ahead).UnixMilli()
+				send := func(seq int, ts int64) {
+					phone.send(msg{"type": "fix", "seq": seq, "ts": ts, "lat": latNorth(100), "lng": 13.4})
+					phone.await("ack", nil)
+				}
+				stored := func() []msg {
+					return decodeAs[struct{ Fixes []msg }](t, tw.ask("anna", http.MethodGet, "/v1/history", nil)).Fixes
+				}
+				send(1, taken)
+				tw.ask("anna", http.MethodDelete, "/v1/history?from=1970-01-02&to=9999-01-01", nil)
+				tw.wait(5 * time.Second)
+				phone = tw.user("anna")
+				send(c.seq, taken)
+				require.Empty(t, stored())
+				send(3, taken+1)
+				require.Len(t, stored(), 1, "a new fix at the same place")
+			})
+		})
+	}
+}

@@ -68,7 +68,7 @@ export function MyData({ live, onErased }) {
   const { busy, error, run } = useRequest();
   const [done, setDone] = useState("");
   const deleteTrack = () => run(async () => {
-    await live.call("DELETE", `history?from=1970-01-02&to=${Math.ceil(live.now())}`);
+    await live.call("DELETE", "history?from=1970-01-02&to=9999-01-01"); // a device's clock may have been ahead
     setDone("Your track has been deleted.");
   });
   const deleteAccount = () => run(async () => {

@@ -21,6 +21,9 @@ const (
 	// resentPerDevice is one full report, whose acknowledgement may have been lost.
 	resentPerDevice = 1000
 	resentPage      = 5000
+	// cachedPerDevice is how many of a device's newest fixes are also known by their time alone. An app that
+	// starts again gets its last position from the system's cache, and reports it under a new seq.
+	cachedPerDevice = 10
 	// resentSearch bounds the search before a deletion, which may reach the archive.
 	resentSearch = 2 * time.Second
 	// resentLookup bounds the delay of a commit, because history may have a server of its own.
@@ -40,8 +43,21 @@ type DeletedFixes interface {
 
 // digestOf covers what identifies a fix in a user's history.
 func digestOf(device model.DeviceID, fix *model.Fix) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %s", fix.Seq, fix.Stamp(), device))
+	return digest(fmt.Appendf(nil, "%d %d %s", fix.Seq, fix.Stamp(), device))
+}
+
+// timeDigestOf is digestOf for any seq. It omits the position, which could be guessed from a digest.
+func timeDigestOf(device model.DeviceID, fix *model.Fix) string {
+	return digest(fmt.Appendf(nil, "* %d %s", fix.Stamp(), device))
+}
+
+func digest(text []byte) string {
+	sum := sha256.Sum256(text)
 	return base64.RawURLEncoding.EncodeToString(sum[:9])
+}
+
+func isDeleted(digests []string, device model.DeviceID, fix *model.Fix) bool {
+	return slices.Contains(digests, digestOf(device, fix)) || slices.Contains(digests, timeDigestOf(device, fix))
 }
 
 // noteDeleted stores the digests of each device's newest fixes in a range. Device "" means all.
@@ -56,6 +72,9 @@ func (h *Histories) noteDeleted(ctx context.Context, user presence.UserID, devic
 			if fixes := byDevice[id]; age < len(fixes) {
 				fix := &fixes[len(fixes)-1-age]
 				digests, newest = append(digests, digestOf(id, fix)), max(newest, fix.Stamp())
+				if age < cachedPerDevice {
+					digests = append(digests, timeDigestOf(id, fix))
+				}
 			}
 		}
 	}
@@ -131,7 +150,7 @@ func (w withoutDeleted) Append(ctx context.Context, batches []*model.Batch) erro
 	for i, b := range batches {
 		if digests := deleted[b.User]; len(digests) > 0 {
 			rest := *b // a batch is immutable
-			rest.Fixes = slices.DeleteFunc(slices.Clone(b.Fixes), func(fix model.Fix) bool { return slices.Contains(digests, digestOf(b.Device, &fix)) })
+			rest.Fixes = slices.DeleteFunc(slices.Clone(b.Fixes), func(fix model.Fix) bool { return isDeleted(digests, b.Device, &fix) })
 			kept[i] = &rest
 		}
 	}
@@ -145,7 +164,9 @@ func mayBeResent(batches []*model.Batch) map[presence.UserID]presence.Millis {
 		received := presence.Millis(b.Received / 1000)
 		for i := range b.Fixes {
 			fix := &b.Fixes[i]
-			if justTaken := received-fix.TS < leastResentAge && !fix.FarAhead(); justTaken {
+			// The time of a fix that is dated ahead does not tell how old it is.
+			age := received - fix.Stamp()
+			if justTaken := -leastResentAge < age && age < leastResentAge; justTaken {
 				continue
 			}
 			if earliest, known := since[b.User]; !known || fix.Stamp() < earliest {

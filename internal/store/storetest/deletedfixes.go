@@ -33,7 +33,7 @@ func testDeletedFixes(t *testing.T, s *fixture, db store.Database) {
 		many[i] = strconv.Itoa(i)
 	}
 	require.NoError(t, d.NoteDeletedFixes(ctx, u, many, now))
-	require.Equal(t, many[:2000], since(now))
+	require.Equal(t, many[:2020], since(now))
 
 	succeeds(t)(s.Erase(ctx, u))
 	require.NoError(t, d.NoteDeletedFixes(ctx, u, []string{"d"}, now))

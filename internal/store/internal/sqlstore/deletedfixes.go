@@ -8,8 +8,9 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// maxDeletedFixes is how many digests are kept per user. It covers a full report of two devices.
-const maxDeletedFixes = 2000
+// maxDeletedFixes is how many digests are kept per user. It covers a full report of two devices,
+// whose newest fixes have a second digest.
+const maxDeletedFixes = 2020
 
 // NoteDeletedFixes adds the digests of deleted fixes, which have no spaces, to those of a user.
 // The first ones are kept longest. newest is the latest time of those fixes.
