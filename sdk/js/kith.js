@@ -17,7 +17,7 @@ import { PeopleLoader } from "./people.js";
 import { Reporter } from "./reporter.js";
 import { NOT_CONNECTED, Requests } from "./requests.js";
 import { Rooms } from "./rooms.js";
-import { Abandoned, Pauses, judge } from "./rules.js";
+import { ANOTHER, Abandoned, Pauses, judge } from "./rules.js";
 import { ServerTime } from "./servertime.js";
 import { signOut, signedOut } from "./signout.js";
 import { LOST, Socket } from "./socket.js";
@@ -36,7 +36,6 @@ const EXPIRED = 4002;
 const REPLACED = 4003;
 const DEFAULT_PING_S = 25;
 const BACKLOG = 10; // fixes
-const ANOTHER = [0, "the token belongs to another user; create a separate client for that user"];
 
 /** One device of one user: one connection, which comes back by itself. */
 export class KithClient extends Commands {

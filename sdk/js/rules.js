@@ -137,3 +137,6 @@ export class Bucket {
     this.#level -= n;
   }
 }
+
+/** The code and reason with which a client stops if it is given the token of another user. */
+export const ANOTHER = [0, "the token belongs to another user; create a separate client for that user"];
