@@ -105,7 +105,7 @@ func TestSOS_IsNotStartedByARequestThatMayMeanToEndIt(t *testing.T) {
 			{"active": false, "device": "phone"},
 			{"off": 1},
 			{"off": "yes"},
-			{"ON": 0},
+			{"OFF": 1},
 			{"enabled": 0},
 			{"action": "Stop"},
 			{"alarm": "false"},
