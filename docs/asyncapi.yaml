@@ -419,7 +419,7 @@ components:
           key: {$ref: '#/components/schemas/choiceKey'}
           age_ms: {$ref: '#/components/schemas/choiceAge'}
           awaited: {$ref: '#/components/schemas/choiceAwaited'}
-          op: {enum: [end]}
+          op: {const: end}
           link: {type: string, description: The link's id, examples: [5f0c2a9e41d7b3860c1e9a7d42f6b8a3]}
     lead:
       summary: Make this the device whose position counts
