@@ -1,6 +1,6 @@
 // @ts-check
 // Friends who are not in the near view, kept across connections: those beyond the radius, those
-// with only inaccurate fixes, and last known positions (state "offline").
+// not clearly within it, and last known positions (state "offline").
 
 const RETRY_MS = 2_000;
 

@@ -117,7 +117,7 @@ export interface Gone {
   reason: "away" | "stale" | "offline" | "hidden" | "unfriended" | "replaced";
 }
 
-/** A friend who is not in the near view: beyond the radius, with only inaccurate fixes (see `acc`), or offline. */
+/** A friend who is not in the near view: beyond the radius, not clearly within it (see `acc`), or offline. */
 export interface Far extends Omit<Near, "entered" | "state"> {
   /** "offline": the last known position, from the time `ts`. Only on servers with `presence.last_known`. */
   state: Near["state"] | "offline";
