@@ -70,8 +70,15 @@ func TestU7_APairEntersWhenClearlyWithinAndLeavesWhenClearlyBeyond(t *testing.T)
 					north float64
 					near  bool
 				}{
-					{40_000, false}, {c.enters + 5, false}, {c.enters - 5, true}, {420, true},
-					{c.leaves - 5, true}, {c.leaves + 5, false}, {c.enters + 5, false}, {420, true}, {40_000, false},
+					{40_000, false},
+					{c.enters + 5, false},
+					{c.enters - 5, true},
+					{420, true},
+					{c.leaves - 5, true},
+					{c.leaves + 5, false},
+					{c.enters + 5, false},
+					{420, true},
+					{40_000, false},
 				} {
 					s.report("bob", step.north, c.bob)
 					s.near(step.near, step.north)
