@@ -83,14 +83,14 @@ type endingRow struct {
 }
 
 var endingRows = []endingRow{
-	{name: "Opts out of strangers", bond: matchForTheEvent, cells: "- - - - - - - - 2 - - - 1", optedOut: true, end: func(c *cast) {
+	{name: "Opts out of strangers", bond: matchForTheEvent, cells: "- - - - - - - - 2 - - - 1", optedOut: true, keepsSOS: true, end: func(c *cast) {
 		c.kim.ok(http.MethodDelete, "/v1/me/strangers", nil)
 	}},
-	{name: "Lets her opt-in run out", bond: matchForTheEvent, cells: "- - - - - - - - 2 - - - 1", optedOut: true, expires: true, end: byTheClock},
-	{name: "Changes her pool", bond: matchForTheEvent, cells: "- - - - - - - - 2 - - - 1", optedOut: true, end: func(c *cast) {
+	{name: "Lets her opt-in run out", bond: matchForTheEvent, cells: "- - - - - - - - 2 - - - 1", optedOut: true, expires: true, keepsSOS: true, end: byTheClock},
+	{name: "Changes her pool", bond: matchForTheEvent, cells: "- - - - - - - - 2 - - - 1", optedOut: true, keepsSOS: true, end: func(c *cast) {
 		c.optIn(c.kim, "kim", otherPool)
 	}},
-	{name: "Is removed from her pool", bond: matchForTheEvent, cells: "- - - - - - - - 2 - - - 1", optedOut: true, end: func(c *cast) {
+	{name: "Is removed from her pool", bond: matchForTheEvent, cells: "- - - - - - - - 2 - - - 1", optedOut: true, keepsSOS: true, end: func(c *cast) {
 		c.operator().ok(http.MethodPost, c.account()+"/invites", msg{"pools": []string{otherPool}})
 	}},
 	{name: "Declines his greeting", bond: greeterOfKim, cells: "- - - - - - - - - 1 1 1 1", end: (*cast).closeGreetings},
