@@ -3,6 +3,7 @@ package kith
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -252,14 +253,22 @@ func TestAnOptInByHTTPKeepsItsPlaceAmongOptOuts(t *testing.T) {
 		f.run(t.Context())
 		off := f.one()
 
+		overtaken := make(chan struct{})
+		f.instead.Store(new(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			f.frames <- frame{"type": r.Method}
+			select {
+			case <-overtaken:
+			case <-t.Context().Done():
+			}
+		})))
 		met := async(meet)
 		async(leave)
 		require.Empty(t, f.take())
 		f.mute.Store(false)
 		f.confirm(off)
+		require.Len(t, f.take(), 2, "the PUT and the second opt-out, in either order")
+		close(overtaken)
 		require.NoError(t, <-met)
-		sent := f.take()
-		require.Len(t, sent, 3, "the PUT and the second opt-out in either order, and the opt-out again")
-		require.Equal(t, false, sent[2]["on"])
+		require.Equal(t, false, f.one()["on"], "the opt-out again")
 	})
 }
