@@ -51,6 +51,7 @@ func TestG18_CommitsAreFlushed(t *testing.T) {
 
 func TestG18_OpenConnectionsFollowAReload(t *testing.T) {
 	t.Parallel()
+	servers.Need(t, "postgres")
 	server, address, err := servers.Postgres(t.Context(), filepath.Join(servers.Dir(t), "store"), servers.Options{})
 	require.NoError(t, err)
 	t.Cleanup(server.KillAll)
@@ -87,6 +88,7 @@ func TestG19_ParametersAreNotLogged(t *testing.T) {
 // The server is the test's own, because grants on a parameter are shared by all its databases.
 func TestG19_PermittedRoleTurnsParametersOff(t *testing.T) {
 	t.Parallel()
+	servers.Need(t, "postgres")
 	server, admin, err := servers.Postgres(t.Context(), filepath.Join(servers.Dir(t), "store"), servers.Options{})
 	require.NoError(t, err)
 	t.Cleanup(server.KillAll)
