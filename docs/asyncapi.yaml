@@ -780,7 +780,7 @@ components:
       summary: Changes of the friends beyond the radius
       description: |
         Lists every friend who shares and is not in `friends`, because of the distance or because
-        one of the two has only fixes with an `acc` above 1000. With `presence.last_known` it also
+        an `acc` above 1000 leaves that unclear. With `presence.last_known` it also
         lists the last known positions of friends who are offline or stale, at any distance.
         It is conflated and split into frames like `friends`.
       examples:

@@ -38,5 +38,6 @@ func TestApproximateLocation_ComesIntoViewAndLeavesIt(t *testing.T) {
 			require.Equal(t, step.reason, tw.why(0, "ann", "bob").Reason, "%+v", step)
 			require.Equal(t, step.reason, tw.why(0, "bob", "ann").Reason, "%+v", step)
 		}
+		require.Contains(t, tw.why(0, "ann", "bob").Text, "judged by an approximate position")
 	})
 }

@@ -210,7 +210,11 @@ func absent(mode presence.Mode, v, u *party, l link) (reason, because string) {
 	}
 	standing := v.side.Friends[0].Standing
 	if outside := standing == user.StandsFar || standing == user.StandsInRange; outside && l.state == linkWorks {
-		return "too_far", fmt.Sprintf("%s is outside the viewer's radius of %.3g km", either(area, "the area that "+u.name+" shares", u.name), v.Radius/1000)
+		because = fmt.Sprintf("%s is outside the viewer's radius of %.3g km", either(area, "the area that "+u.name+" shares", u.name), v.Radius/1000)
+		if u.Fix.Coarse || v.Fix.Coarse {
+			because += ", judged by an approximate position"
+		}
+		return "too_far", because
 	}
 	return "unknown", "of a cause that is unknown; try again, and see kith status"
 }

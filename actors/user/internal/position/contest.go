@@ -216,6 +216,23 @@ func (c contest) setsOut() bool {
 	return c.away && fromUser && c.mayBeCarried()
 }
 
+// departsCoarsely reports whether the challenger has only coarse fixes, and these show that it has left the leader.
+func (c contest) departsCoarsely() bool {
+	d, l := c.challenger, c.leader
+	if !c.fixed || !d.onlyCoarse() {
+		return false
+	}
+	// A laptop that is located by its IP address seems to travel too. Any evidence for the leader outweighs that.
+	if leaderWithUser := l.Is(carried|chosen) || l.byHand(); leaderWithUser {
+		return false
+	}
+	here := spotOf(&d.fix)
+	travelled := d.firstCoarse.apart(here)
+	// One fix may be a stray one.
+	twiceElsewhere := l.where().apart(here) && l.where().apart(c.prior)
+	return travelled && twiceElsewhere
+}
+
 // mayBeCarried reports whether a single fix of the challenger is more likely a departure than a stray fix.
 func (c contest) mayBeCarried() bool {
 	d, l := c.challenger, c.leader

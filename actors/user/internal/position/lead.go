@@ -47,6 +47,9 @@ func (t *turn) challenge(c contest) {
 	if d.decidedBy.result == challengerLeads {
 		// Replacing an absent leader does not show that the user carries the device.
 		staysBehind := d.Is(behind) && d.decidedBy.scope == sameSpot
+		if c.departsCoarsely() { // its next precise fix would take the lead back
+			c.leader.Mark(behind, true)
+		}
 		inheritDeparture(c)
 		t.promote(d, c.leader)
 		d.Mark(behind, staysBehind)

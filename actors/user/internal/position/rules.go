@@ -62,6 +62,8 @@ var rules = []rule{
 	{"unconfirmed-jump", anyReport, leaderStays, func(c contest) bool {
 		return c.challenger.jump != nil
 	}},
+	// A phone with approximate location proves no move, but a tablet at home must not stand in for it.
+	{"coarse-departure", anyReport, challengerLeads, contest.departsCoarsely},
 	// A browser that is located by its IP address can be kilometres off, even if it has sent an SOS.
 	{"coarse-leader", anyReport, challengerLeads, func(c contest) bool {
 		return c.leader.onlyCoarse() && !c.challenger.Is(behind)

@@ -93,6 +93,37 @@ var stories = []story{
 		c.open(page)
 		c.receive(&model.Batch{Device: page, Rests: c.Now, Fixes: []model.Fix{{At: home, TS: c.Now - hour, Accuracy: 10}}})
 	}},
+	{"coarse-departure", "her phone has approximate location, and leaves the tablet", outcome{phone, 30_000}, func(c *caller) {
+		c.leaveTabletCoarsely()
+	}},
+	{"left-behind", "that tablet goes on reporting", outcome{phone, 30_000}, func(c *caller) {
+		c.leaveTabletCoarsely()
+		c.fix(tablet, 0)
+	}},
+	{"left-behind", "it does so after a restart", outcome{phone, 30_000}, func(c *caller) {
+		c.leaveTabletCoarsely()
+		c.restart(func(*model.LeadDevice) {}, func() {})
+		c.fix(phone, 30_000, coarse)
+		c.fix(tablet, 0)
+	}},
+	{"no-rule", "one stray fix of that phone is no departure", outcome{tablet, 0}, func(c *caller) {
+		c.fix(tablet, 0)
+		c.fix(phone, 500, coarse)
+		c.fix(phone, 30_000, coarse)
+	}},
+	{"no-rule", "a laptop stays where its IP address puts it", outcome{phone, 0}, func(c *caller) {
+		c.fix(phone, 0)
+		for range 3 {
+			c.fix(page, 30_000, coarse)
+		}
+	}},
+	{"left-behind", "that laptop gets another address while she carries the phone", outcome{phone, school}, func(c *caller) {
+		c.drive(phone, 0, school)
+		c.fix(page, 500, coarse)
+		c.fix(page, 30_000, coarse)
+		c.pass(3 * minute)
+		c.fix(page, 30_000, coarse)
+	}},
 	{"new-but-coarse", "a laptop is located by its IP address", outcome{phone, 0}, func(c *caller) {
 		c.fix(phone, 0)
 		c.fix(page, 9000, coarse)
@@ -504,4 +535,14 @@ var stories = []story{
 		c.pass(hour)
 		c.fix(tablet, 0)
 	}},
+}
+
+// leaveTabletCoarsely takes a phone with only coarse fixes 30 km from the tablet.
+func (c *caller) leaveTabletCoarsely() {
+	c.fix(tablet, 0)
+	for _, north := range []float64{500, 25_000, 30_000} {
+		c.pass(3 * minute)
+		c.fix(tablet, 0)
+		c.fix(phone, north, coarse)
+	}
 }
