@@ -86,7 +86,7 @@ var defences = []defence{
 
 	{"a dropped greeting counts too", "Greeting", []edit{{greetingsSQL, "if «!counted» {", "!counted && d != store.DeliverNothing"}}},
 	{"a greeting is listed by the id that was greeted", "Conversations", []edit{{greetingsSQL, "return «c.handle == handle» && c.listed", "true"}}},
-	{"a greeting shows only the alias", "Alias", []edit{{"internal/store/internal/sqlstore/people.go", "if «greeted» {", "false"}}},
+	{"a greeting shows only the alias", "Alias", []edit{{"internal/store/internal/sqlstore/people.go", "case «greeted»:", "false"}}},
 	{"an id works only for its viewer", "Ids", []edit{anyViewer}},
 	{"a block shows no later alias", "Blocks", []edit{{"internal/account/greetings.go", "t.Encounter, «alias», report", "theirs.Name"}}},
 	{"a public id lifts no block of a stranger", "Guess", []edit{

@@ -14,7 +14,7 @@ var mayScan = []struct {
 }{
 	{sqlstore.InBoth, "background jobs that take what is due or has expired", `AbandonedUser ClaimDurable ClaimEndedRoom ClaimPush
 		ConfirmCrossings DueDurable DueRooms DueSilences Ending EndRooms ExpireLastKnown ExpirePlaceEvents ExpirePush ExpireWebhooks
-		HasNtfyTopics ListLeases Prune RemindOfSOS RenewWebhooks Repeat SweepListings TrimChanges Waiting`},
+		HasNtfyTopics Prune RemindOfSOS RenewWebhooks Repeat SweepListings TrimChanges Waiting`},
 	{sqlstore.InBoth, "a node starts, follows the change log, or takes over from another", `Open Changes LastChange EndVisits LastVisit
 		OccupiedRooms HomesOfTrackers Trackers TrackersIn SOSAudience SOSSenders Subscribe Told ViewHomes Viewers`},
 	{sqlstore.InBoth, "the operator's listings and commands", `CountReports Reports ListUsers UserPage
