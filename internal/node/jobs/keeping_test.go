@@ -82,7 +82,9 @@ func TestKeeping_AShorterPeriodAppliesOnceNoNodeHasALongerOne(t *testing.T) {
 		requireLongest(t, short, longPeriods)
 		time.Sleep(keepsFor)
 		requireLongest(t, short, shortPeriods)
-		require.Len(t, leases.holders, 1)
+		left, err := leases.ListLeases(t.Context())
+		require.NoError(t, err)
+		require.Len(t, left, 1)
 	})
 }
 
