@@ -28,7 +28,7 @@ func TestApproximateLocation_ComesIntoViewAndLeavesIt(t *testing.T) {
 			{500, 10, "visible"},
 			{40_000, 2000, "too_far"},
 		} {
-			tw.wait(6 * time.Minute)
+			tw.wait(10 * time.Second)
 			ann.at(0)
 			bob.ok(http.MethodPost, "/v1/fixes", msg{"fixes": []msg{{"seq": 1, "lat": latNorth(step.north), "lng": 13.4, "acc": step.acc}}})
 			tw.wait(2 * time.Second)

@@ -39,8 +39,9 @@ var sequential = []string{
 var sequentialTests = map[string]string{
 	// They migrate files up and down on one goroutine, and the detector makes each of SQLite's allocations cost five times as much.
 	"internal/store/sqlite": "^TestRestore_",
-	// They play scripts twice, one event at a time. Other tests take the same paths concurrently.
-	"node/scenarios": "^TestIndirectLeaks",
+	// They play scripts twice, or call each route with each set of scopes, one event at a time.
+	// Other tests take the same paths concurrently.
+	"node/scenarios": "^TestIndirectLeaks|^TestScopedKeys_EveryRouteWithEverySetOfScopes",
 }
 
 // soakTests run only in make soak.
