@@ -36,7 +36,6 @@ func (t *turn) positionFacts(to *device) *model.PositionFacts {
 	p := &model.PositionFacts{
 		StaleAt:     model.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts()),
 		Late:        t.marked(late),
-		RoomsOnly:   !t.located,
 		AreaStaleAt: t.areaEnds(),
 		Limits:      t.ownLimits(),
 	}

@@ -57,8 +57,7 @@ type PositionFacts struct {
 	Device  DeviceID        // the leading device; "" = not known
 	Here    bool            // the receiving connection belongs to that device
 
-	Late      bool // it was stale on arrival
-	RoomsOnly bool // it is too inaccurate for friends
+	Late bool // it was stale on arrival
 	// AreaStaleAt is from when friends with `area` get nothing until the next tick; 0 = never.
 	AreaStaleAt presence.Millis
 	// Limits are the user's own restrictions that have ended, and still apply to the position with their Mode.

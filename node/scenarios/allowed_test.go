@@ -190,7 +190,7 @@ func TestAllowed_SaysWhetherThePositionArrives(t *testing.T) {
 		tw.start().befriend("ann", "bob")
 		ann := tw.watchAllowed("ann", "phone")
 		ann.send(msg{"type": "fix", "seq": 1, "lat": 52.5, "lng": 13.4, "acc": 5000})
-		require.Equal(t, "withheld", ann.state(), "friends get no such fix without presence.far")
+		require.Equal(t, "current", ann.state(), "friends get an approximate location too")
 		ann.at(0)
 		got := ann.settled().Position
 		require.Equal(t, "current phone true", fmt.Sprint(got.State, " ", got.Device, " ", got.ThisDevice))

@@ -119,7 +119,7 @@ func (a *Audience) lacks(p *model.PositionFacts, held bool, now presence.Millis)
 	// Who gets a late position depends on when others accepted their friendships, so it always counts.
 	case held, p.Late:
 		return true
-	case p.RoomsOnly && anyFriend, areaStale && a.someArea:
+	case areaStale && a.someArea:
 		return true
 	}
 	return slices.ContainsFunc(p.Limits, a.limitedBy)
