@@ -92,7 +92,8 @@ func TestAdmission_RefusesOnlyTheNewcomer(t *testing.T) {
 
 func TestAdmission_OneSingleNodePerDatabase(t *testing.T) {
 	t.Parallel()
-	tw := planTown(t, 1, nil).configure(onPostgres(t))
+	empty := pgtest.Empty(t)
+	tw := planTown(t, 1, nil).configure(func(c *config.Config) { c.Store.URL = empty })
 	cfg := tw.cfg
 	for range 2 {
 		require.Contains(t, fmt.Sprint(doctor.LookAtPostgres(t.Context(), &cfg)), "will be created", "doctor creates nothing")
